@@ -9,8 +9,8 @@ use axum::http::{Extensions, HeaderMap, Method, header};
 use subtle::ConstantTimeEq;
 
 use self::cors::{Cors, is_key_route};
-use crate::Config;
-use crate::api_error::{ApiError, ApiResult, Code};
+use crate::http_error::{ApiError, ApiResult, Code};
+use crate::{Config, validation};
 
 pub(crate) struct Access {
     tokens: Vec<String>,
@@ -48,7 +48,7 @@ impl Permission {
 
 impl Access {
     pub(crate) fn new(config: &Config) -> Self {
-        let [tokens, mut admin_tokens, read_tokens] = config.tokens();
+        let [tokens, mut admin_tokens, read_tokens] = validation::tokens(config);
         if admin_tokens.is_empty() {
             admin_tokens.clone_from(&tokens);
         }

@@ -1,112 +1,20 @@
-//! The core's API errors as JSON and as HTTP responses.
+//! The errors of requests, which the core defines, and their form between processes.
 
-use axum::Json;
-use axum::http::{HeaderValue, StatusCode, header};
-use axum::response::{IntoResponse, Response};
 pub(crate) use ringlab_core::store::api::{ApiError, ApiResult, Code, Remedy};
-use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
-use utoipa::openapi::{ObjectBuilder, RefOr, Schema, Type};
-use utoipa::{PartialSchema, ToSchema};
 
-/// The result of a route.
-pub(crate) type HttpResult<T> = Result<T, ErrorBody>;
-
-/// The body of an error response.
-#[derive(Serialize, ToSchema)]
-pub(crate) struct ErrorBody {
-    error: ErrorJson,
+/// Encodes an error for a peer, as the HTTP API does for a client.
+pub(crate) fn to_json(error: &ApiError) -> String {
+    let json = ringlab_client::ApiError {
+        code: error.code.name().to_owned(),
+        message: error.to_string(),
+        may_be_stored: error.may_be_stored,
+    };
+    serde_json::json!(json).to_string()
 }
 
-/// The reason that a request failed.
-#[derive(Serialize, Deserialize, ToSchema)]
-#[schema(as = ApiError)]
-pub(crate) struct ErrorJson {
-    code: CodeJson,
-    /// An explanation for people. Its wording may change.
-    message: String,
-    /// Whether the request may have taken effect, or still may. If false, it is safe to repeat.
-    may_be_stored: bool,
-}
-
-struct CodeJson(Code);
-
-/// Converts a status that the core chose.
-pub(crate) fn status_code(status: u16) -> StatusCode {
-    StatusCode::from_u16(status).expect("the core's statuses are valid")
-}
-
-impl ErrorBody {
-    pub(crate) fn to_json(&self) -> String {
-        serde_json::json!(self).to_string()
-    }
-}
-
-impl From<ApiError> for ErrorBody {
-    fn from(error: ApiError) -> Self {
-        Self {
-            error: error.into(),
-        }
-    }
-}
-
-impl IntoResponse for ErrorBody {
-    fn into_response(self) -> Response {
-        let CodeJson(code) = self.error.code;
-        let mut response = (status_code(code.status()), Json(self)).into_response();
-        let headers = response.headers_mut();
-        if code == Code::Unauthorized {
-            headers.insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
-        } else if code.is_transient() {
-            headers.insert(header::RETRY_AFTER, HeaderValue::from_static("1"));
-        }
-        response
-    }
-}
-
-impl From<ApiError> for ErrorJson {
-    fn from(error: ApiError) -> Self {
-        Self {
-            code: CodeJson(error.code),
-            message: error.to_string(),
-            may_be_stored: error.may_be_stored,
-        }
-    }
-}
-
-impl From<ErrorJson> for ApiError {
-    fn from(json: ErrorJson) -> Self {
-        let error = json.code.0.error(json.message);
-        error.uncertain_if(json.may_be_stored)
-    }
-}
-
-impl Serialize for CodeJson {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.0.name().serialize(serializer)
-    }
-}
-
-impl<'de> Deserialize<'de> for CodeJson {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let name = String::deserialize(deserializer)?;
-        let code = Code::ALL.iter().find(|code| code.name() == name);
-        code.map(|&code| Self(code))
-            .ok_or_else(|| de::Error::custom("unknown error code"))
-    }
-}
-
-impl PartialSchema for CodeJson {
-    fn schema() -> RefOr<Schema> {
-        ObjectBuilder::new()
-            .schema_type(Type::String)
-            .description(Some("The kind of an error. More kinds may be added."))
-            .enum_values(Some(Code::ALL.iter().map(|code| code.name())))
-            .into()
-    }
-}
-
-impl ToSchema for CodeJson {
-    fn name() -> std::borrow::Cow<'static, str> {
-        "Code".into()
-    }
+/// Inverts [`to_json`]. Returns `None` if the text is malformed or its code is unknown.
+pub(crate) fn from_json(text: &str) -> Option<ApiError> {
+    let json: ringlab_client::ApiError = serde_json::from_str(text).ok()?;
+    let code = Code::ALL.iter().find(|code| code.name() == json.code)?;
+    Some(code.error(json.message).uncertain_if(json.may_be_stored))
 }

@@ -3,6 +3,7 @@
 mod limits;
 mod updates;
 mod shared;
+mod write_log;
 
 use std::collections::BTreeMap;
 
@@ -15,8 +16,8 @@ use ringlab_core::store::api::{
 
 pub(crate) use self::limits::{KeyLimit, Limit, Permit, Refusals, Usage, share_of};
 pub(crate) use self::shared::Shared;
+pub(crate) use self::write_log::{WriteLog, Writes};
 use crate::api_error::ApiResult;
-use crate::watches::Writes;
 
 /// The slots for the operations that all batches and imports together have in progress on one
 /// [`Shard`]. A slot holds one operation, or [several small writes](Backend::writes_per_slot).

@@ -5,11 +5,12 @@
 //! an operator: it picks coordinators, starts and retires nodes, and submits changes.
 
 mod startup;
+mod gate;
 mod data_dir;
 mod node_dir;
 mod stamp;
 mod checksum;
-pub(crate) mod permit;
+mod permit;
 mod supervisor;
 mod rescue;
 mod view;
@@ -53,6 +54,7 @@ use tokio::sync::Mutex;
 
 use self::data_dir::DataDir;
 pub(crate) use self::data_dir::StoppedNode;
+pub(crate) use self::gate::{NoGate, RequestGate};
 pub(crate) use self::health::{bounds, part};
 use self::limits::Limits;
 pub(crate) use self::membership::ChangeOptions;
@@ -64,8 +66,8 @@ pub(crate) use self::stamp::mark_restored;
 pub(crate) use self::startup::PeerPort;
 use self::view::View;
 use crate::api_error::{ApiResult, Code};
+use crate::driver::transport::{InProcess, Transport};
 use crate::driver::{Job, NodeHandle};
-use crate::transport::{InProcess, Transport};
 use crate::{Config, Error};
 
 pub(crate) struct Cluster {

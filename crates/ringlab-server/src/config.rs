@@ -1,25 +1,22 @@
 //! The server's options.
 
-mod origin;
 mod peering;
+pub(crate) mod valkey;
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::num::NonZeroUsize;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use ringlab_core::store::storage::CACHE_BYTES;
 
 pub use self::peering::Peering;
-use crate::{Error, valkey};
+use crate::Error;
 
 /// Maximum number of nodes in a cluster.
 pub(crate) const NODES_MAX: u32 = 64;
-const HTTP_THREADS_MAX: usize = 256;
-const BUFFER_BYTES_MIN: usize = 1 << 20;
-const TIMEOUT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// Options for [`Server::start`](crate::Server::start).
 #[derive(Clone)]
@@ -143,32 +140,15 @@ impl Default for Config {
 }
 
 impl Config {
-    /// Allows one new cluster in the data directory `data`, which is created if it is missing. That is
-    /// needed with [`require_init`](Self::require_init), and to found a cluster of processes again
-    /// with the same secret.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the directory holds a cluster, or cannot be written.
-    pub fn allow_founding(data: &Path) -> Result<(), Error> {
-        crate::cluster::permit::grant(data)
-    }
-
+    /// Checks the options of the store. A server checks those of its listener.
     pub(crate) fn check(&self) -> Result<(), Error> {
         let problem = if !cfg!(unix) {
             "the server needs Unix to make writes durable; on Windows, use WSL".to_owned()
-        } else if let Some(problem) = self.access_problem() {
-            problem
         } else if self
             .nodes
             .is_some_and(|nodes| !(1..=NODES_MAX).contains(&nodes))
         {
             format!("the number of nodes must be from 1 to {NODES_MAX}")
-        } else if self
-            .http_threads
-            .is_some_and(|count| count.get() > HTTP_THREADS_MAX)
-        {
-            format!("--http-threads must be from 1 to {HTTP_THREADS_MAX}")
         } else if self.backend.as_ref().is_some_and(|backend| backend.w == 0) {
             "the backend's w counts the primary, so it must be at least 1".to_owned()
         } else if self.peering.is_some() && self.backend.is_some() {
@@ -178,75 +158,12 @@ impl Config {
                 .to_owned()
         } else if let Some(problem) = self.peering.as_ref().and_then(Peering::problem) {
             problem
-        } else if self.connections_max == 0 {
-            "the connection limit must be at least 1".to_owned()
-        } else if self.buffer_bytes_max < BUFFER_BYTES_MIN {
-            format!("the buffer limit must be at least {BUFFER_BYTES_MIN} bytes")
         } else if !CACHE_BYTES.contains(&self.cache_bytes) {
             format!("the cache can have at most {} bytes", CACHE_BYTES.end())
-        } else if self.client_timeout.is_zero() || self.client_timeout > TIMEOUT_MAX {
-            "the client timeout must be above zero and at most one day".to_owned()
-        } else if self.idle_timeout > TIMEOUT_MAX {
-            "the idle timeout must be at most one day".to_owned()
         } else {
             return Ok(());
         };
         Err(Error::Config(problem))
-    }
-
-    /// Returns the accepted tokens for data, for administration and for reading.
-    pub(crate) fn tokens(&self) -> [Vec<String>; 3] {
-        [
-            [&self.token, &self.old_token],
-            [&self.admin_token, &self.old_admin_token],
-            [&self.read_token, &self.old_read_token],
-        ]
-        .map(|role| role.into_iter().flatten().cloned().collect())
-    }
-
-    fn access_problem(&self) -> Option<String> {
-        let is_token =
-            |token: &String| !token.is_empty() && token.bytes().all(|byte| byte.is_ascii_graphic());
-        let [data, admin, read] = self.tokens();
-        for (flag, current, old) in [
-            ("token", &self.token, &self.old_token),
-            ("admin-token", &self.admin_token, &self.old_admin_token),
-            ("read-token", &self.read_token, &self.old_read_token),
-        ] {
-            if old.is_some() && current.is_none() {
-                return Some(format!(
-                    "--old-{flag} needs --{flag}, which replaces it; set both"
-                ));
-            }
-        }
-        let problem = if !self.is_loopback() && self.token.is_none() {
-            return Some(format!(
-                "{} is reachable from other machines; set a token, or listen on 127.0.0.1",
-                self.listen
-            ));
-        } else if !data.iter().chain(&admin).chain(&read).all(is_token) {
-            "a token must be one or more printable ASCII characters, without spaces"
-        } else if self.read_token.is_some() && self.token.is_none() {
-            "--read-token needs --token, because without one every request may write"
-        } else if read
-            .iter()
-            .any(|token| data.contains(token) || admin.contains(token))
-        {
-            "--read-token must differ from --token and --admin-token, old or new, or it could write"
-        } else if self.token.is_none() && self.cors_origins.iter().any(|origin| origin == "*") {
-            "--cors-origin '*' would let every web page read and write this store; set --token, \
-             or name the origins"
-        } else {
-            return self
-                .cors_origins
-                .iter()
-                .find_map(|text| origin::problem(text));
-        };
-        Some(problem.to_owned())
-    }
-
-    pub(crate) fn is_loopback(&self) -> bool {
-        self.listen.ip().to_canonical().is_loopback()
     }
 }
 

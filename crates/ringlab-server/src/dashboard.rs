@@ -1,6 +1,6 @@
 //! Serves the dashboard on its own, without a store.
 
-mod files;
+pub(crate) mod files;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -16,16 +16,11 @@ use axum::middleware;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 
-pub(crate) use self::files::Files;
+use self::files::{Files, NOT_INCLUDED};
 use crate::gate::Gate;
 use crate::http::conditions;
 use crate::listener::Listener;
 use crate::{Config, Error};
-
-/// What to do about a build without the dashboard.
-pub const NOT_INCLUDED: &str = "this build of Ringlab does not include the dashboard; use \
-    the binary from the release archive, or run `cargo xtask dist` in a clone of the \
-    repository and unpack the archive that it writes to target/dist/";
 
 /// A server for the dashboard alone. It has no API and writes no files: the page simulates a
 /// cluster in the browser.

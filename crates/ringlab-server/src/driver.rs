@@ -15,6 +15,7 @@ mod reporter;
 mod requests;
 mod sync_times;
 mod timers;
+pub(crate) mod transport;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -41,9 +42,9 @@ use self::reporter::Reporter;
 use self::requests::Requests;
 pub(crate) use self::requests::{Batch, Outcomes};
 use self::timers::Timers;
+use self::transport::Transport;
+use crate::backend::WriteLog;
 use crate::clock;
-use crate::transport::Transport;
-use crate::watches::WriteLog;
 
 /// How long a turn keeps taking jobs before it syncs.
 const BATCH_TIME_MAX: Duration = Duration::from_millis(2);

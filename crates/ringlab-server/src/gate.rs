@@ -11,14 +11,11 @@ use tokio::sync::watch;
 
 use crate::Config;
 use crate::access::Access;
-use crate::api_error::{ApiResult, Code, ErrorBody};
+use crate::cluster::RequestGate;
 use crate::http::Api;
+use crate::http_error::{ApiResult, Code, ErrorBody};
 
 const STOPPING: &str = "this process is shutting down; use another node";
-
-/// The extension of a response that is read at the pace of some other program, such as an export.
-#[derive(Clone, Copy)]
-pub(crate) struct Download;
 
 #[derive(Clone)]
 pub(crate) struct Gate {
@@ -42,19 +39,6 @@ impl Gate {
         Self {
             phase: watch::Sender::new(Phase::Starting),
             access: Arc::new(Access::new(config)),
-        }
-    }
-
-    /// Makes requests wait for the next phase.
-    pub(crate) fn hold(&self) {
-        self.phase.send_replace(Phase::Starting);
-    }
-
-    /// Refuses requests with `reason`, and logs it if it is new.
-    pub(crate) fn refuse(&self, reason: String) {
-        let previous = self.phase.send_replace(Phase::Waiting(reason.clone()));
-        if !matches!(previous, Phase::Waiting(logged) if logged == reason) {
-            tracing::warn!("{reason}");
         }
     }
 
@@ -147,6 +131,20 @@ impl Gate {
         let mut phases = self.phase.subscribe();
         let next = phases.wait_for(|phase| !matches!(phase, Phase::Starting));
         next.await.map_or(Phase::Starting, |next| next.clone())
+    }
+}
+
+impl RequestGate for Gate {
+    fn hold(&self) {
+        self.phase.send_replace(Phase::Starting);
+    }
+
+    /// Also logs `reason`, if it is new.
+    fn refuse(&self, reason: String) {
+        let previous = self.phase.send_replace(Phase::Waiting(reason.clone()));
+        if !matches!(previous, Phase::Waiting(logged) if logged == reason) {
+            tracing::warn!("{reason}");
+        }
     }
 }
 

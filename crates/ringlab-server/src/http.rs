@@ -43,15 +43,19 @@ use self::metrics::RequestMetrics;
 use self::scheduler::Scheduler;
 use crate::Config;
 use crate::access::Access;
-use crate::api_error::{Code, ErrorBody};
 use crate::backend::{BULK_SLOTS, Backend, Shared};
-use crate::dashboard::Files;
+use crate::dashboard::files::Files;
+use crate::http_error::{Code, ErrorBody};
 use crate::store::Store;
 use crate::watches::Watches;
 use crate::workers::offload;
 
 /// Stands for the route of a request that matches none.
 const UNKNOWN_ROUTE: &str = "unknown";
+
+/// The extension of a response that is read at the pace of some other program, such as an export.
+#[derive(Clone, Copy)]
+pub(crate) struct Download;
 
 /// The state that all handlers share.
 struct App {

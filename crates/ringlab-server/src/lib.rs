@@ -46,13 +46,13 @@
 //! | `store` | the choice between [`valkey`] and `cluster` |
 //! | `cluster` | Ringlab's store: the data directory, its nodes and their administration |
 //! | `driver` | one node's thread, timers and group commit |
-//! | `transport` | messages between nodes |
 //! | `peer` | the network between processes, if each runs one node (see [`Peering`]) |
 //! | [`offline`] | not for requests: exports the directories of stopped nodes |
 
 mod config;
 mod error;
 mod server;
+mod validation;
 mod database;
 mod listener;
 mod workers;
@@ -60,22 +60,23 @@ mod gate;
 mod access;
 mod http;
 mod dashboard;
+mod http_error;
 mod api_error;
 mod backend;
 mod watches;
 mod store;
 pub mod valkey;
 mod clock;
+mod socket;
 mod cluster;
 mod driver;
-mod transport;
 mod peer;
 pub mod offline;
 
 pub use config::{Config, Peering, Tls};
 pub use dashboard::Dashboard;
 #[doc(hidden)]
-pub use dashboard::NOT_INCLUDED as DASHBOARD_NOT_INCLUDED;
+pub use dashboard::files::NOT_INCLUDED as DASHBOARD_NOT_INCLUDED;
 pub use database::{Database, Watcher};
 pub use error::Error;
 pub use listener::Certificate;

@@ -2,7 +2,7 @@
 
 mod budget;
 mod connection;
-mod client_connection;
+pub(crate) mod client_connection;
 mod pool;
 mod timeouts;
 mod tls;
@@ -13,23 +13,21 @@ use std::pin::pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::task::JoinSet;
 
 use self::budget::Budget;
-pub(crate) use self::client_connection::ClientConnection;
 use self::client_connection::{Place, Shared};
 use self::connection::Connection;
 use self::pool::{Activity, Pools};
 use self::timeouts::Timeouts;
 pub use self::tls::Certificate;
 use crate::gate::Gate;
+use crate::socket::listen;
 use crate::workers::Workers;
-use crate::{Config, Error};
+use crate::{Config, Error, validation};
 
-/// Maximum number of connections that wait in the kernel to be accepted.
-const BACKLOG: u32 = 1024;
 /// The pause after a failed accept, which usually means that no descriptor is free.
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 
@@ -53,7 +51,7 @@ pub(crate) struct Listener {
 impl Listener {
     pub(crate) fn bind(config: &Config, gate: Gate) -> Result<Self, Error> {
         let tls = config.tls.as_ref().map(Certificate::load).transpose()?;
-        if tls.is_none() && !config.is_loopback() {
+        if tls.is_none() && !validation::is_loopback(config) {
             tracing::warn!("TLS is off, so tokens and values cross the network unencrypted");
         }
         let error = |error| Error::listen(config.listen, error);
@@ -157,14 +155,4 @@ impl Listener {
             tasks.shutdown().await;
         }
     }
-}
-
-pub(crate) fn listen(address: SocketAddr) -> io::Result<TcpListener> {
-    let socket = match address {
-        SocketAddr::V4(_) => TcpSocket::new_v4()?,
-        SocketAddr::V6(_) => TcpSocket::new_v6()?,
-    };
-    socket.set_reuseaddr(true)?;
-    socket.bind(address)?;
-    socket.listen(BACKLOG)
 }

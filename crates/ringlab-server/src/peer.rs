@@ -6,6 +6,7 @@
 //! | Module | Job |
 //! |---|---|
 //! | `secret` | the cluster secret, and the TLS identities derived from it |
+//! | `tls` | handshakes with those identities |
 //! | `connection` | frames over TLS, heartbeats and the bounded send queue |
 //! | `outbound` | dialling, and matching responses to requests |
 //! | `inbound` | accepting, and passing on what arrives |
@@ -15,6 +16,7 @@
 
 mod restore;
 mod secret;
+mod tls;
 mod connection;
 mod outbound;
 mod inbound;
@@ -23,6 +25,7 @@ mod founding;
 mod strangers;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use ringlab_core::ring::NodeId;
@@ -36,13 +39,14 @@ use tokio::sync::{mpsc, oneshot, watch};
 pub(crate) use self::founding::Founding;
 pub(crate) use self::link::{Link, unix_seconds};
 pub(crate) use self::outbound::unexpected_response;
-use self::secret::Credentials;
 pub(crate) use self::secret::Secret;
 use self::strangers::Strangers;
+use self::tls::Credentials;
 use crate::api_error::ApiResult;
 use crate::backend::{Refusals, Usage};
+use crate::driver::transport::Transport;
 use crate::driver::{Job, Mailbox};
-use crate::transport::Transport;
+use crate::{Error, Peering};
 
 /// Maximum number of requests that wait to be taken, and that one connection has in progress.
 const CALLS_MAX: usize = 64;
@@ -75,6 +79,18 @@ pub(crate) struct Network {
 
 /// Stops background tasks when it is dropped.
 pub(crate) struct Tasks(watch::Sender<()>);
+
+impl Peering {
+    /// Creates the secret of a new cluster, readable only by its owner.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the file exists or cannot be written.
+    pub fn create_secret(path: &Path) -> Result<(), Error> {
+        let id = getrandom::u64().map_err(|error| Error::data(path, error))?;
+        Secret::generate(ClusterId(id)).create(path)
+    }
+}
 
 impl Network {
     /// Starts accepting connections, until the returned `Tasks` is dropped.

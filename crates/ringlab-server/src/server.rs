@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 
-use crate::cluster::PeerPort;
+use crate::cluster::{PeerPort, RequestGate};
 use crate::gate::Gate;
 use crate::listener::{Certificate, Listener};
 use crate::store::Store;
 use crate::watches::Watches;
 use crate::workers::Workers;
-use crate::{Config, Error, database, http};
+use crate::{Config, Error, database, http, validation};
 
 /// The pause before a running server tries again to open its store.
 const REOPEN_INTERVAL: Duration = Duration::from_secs(3);
@@ -39,7 +39,7 @@ impl Server {
     /// Fails if an option is invalid, the address is unavailable or no node can start. Also fails
     /// if a directory is in use, has a newer format or belongs to another node or cluster.
     pub async fn start(config: Config) -> Result<Self, Error> {
-        config.check()?;
+        validation::check(&config)?;
         database::Users::of(&config).await_closing().await;
         let gate = Gate::new(&config);
         let mut listener = Listener::bind(&config, gate.clone())?;

@@ -6,8 +6,7 @@ use ringlab_client::StoreStatus;
 
 use crate::api_error::{ApiResult, Code, Remedy};
 use crate::backend::Backend;
-use crate::cluster::{Cluster, PeerPort};
-use crate::gate::Gate;
+use crate::cluster::{Cluster, PeerPort, RequestGate};
 use crate::valkey::Gateway;
 use crate::{Config, Error};
 
@@ -21,7 +20,7 @@ impl Store {
     pub(crate) async fn open(
         config: &Config,
         port: Option<&PeerPort>,
-        gate: &Gate,
+        gate: &dyn RequestGate,
     ) -> Result<Self, Error> {
         if let Some(options) = &config.backend {
             return Ok(Self::Valkey(Arc::new(Gateway::connect(options).await?)));

@@ -39,7 +39,6 @@ use redis::{FromRedisValue, RedisError, Value};
 use tokio::time::sleep;
 
 use self::endpoint::Endpoint;
-pub use self::endpoint::Options;
 use self::failure::api_error;
 use self::listings::Listings;
 use self::monitor::{Monitor, Probing};
@@ -47,8 +46,8 @@ pub use self::survey::Survey;
 use self::topology::Topology;
 use crate::Error;
 use crate::api_error::ApiResult;
-use crate::backend::{KeyLimit, share_of};
-use crate::watches::WriteLog;
+use crate::backend::{KeyLimit, WriteLog, share_of};
+pub use crate::config::valkey::Options;
 
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// How often a new connection checks where a single server's address leads.

@@ -4,8 +4,6 @@
 //! expires, and now and then in case a report was lost. Only the key's state is kept, not its value.
 //! That state is just a hint. A request reads the key itself before it answers, as [`Watch`] requires.
 
-mod write_log;
-
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -19,9 +17,8 @@ use ringlab_core::store::api::{Versions, Watch};
 use tokio::sync::{Notify, watch};
 use tokio::time::{interval, sleep, timeout};
 
-pub(crate) use self::write_log::{WriteLog, Writes};
 use crate::api_error::{ApiResult, Remedy};
-use crate::backend::{Backend, KeyLimit, KeyState, Limit, Permit, Usage, share_of};
+use crate::backend::{Backend, KeyLimit, KeyState, Limit, Permit, Usage, Writes, share_of};
 
 /// Maximum number of reads that all watches together have in progress on one shard.
 const READS_MAX: usize = 64;

@@ -27,9 +27,8 @@ use ringlab_core::store::model::version::ClusterId;
 use ringlab_wire::{Call, Contact, Discovery, Reply, Request, Response};
 use tokio::time::sleep;
 
-use super::{DataDir, permit};
+use super::{DataDir, RequestGate, permit};
 use crate::api_error::{ApiResult, Code};
-use crate::gate::Gate;
 use crate::peer::{Calls, IncomingCall, Network, unexpected_response};
 use crate::{Config, Error, Peering};
 
@@ -43,7 +42,7 @@ pub(super) struct Enrolment<'a> {
     pub(super) config: &'a Config,
     pub(super) cluster: ClusterId,
     pub(super) options: &'a Peering,
-    pub(super) gate: &'a Gate,
+    pub(super) gate: &'a dyn RequestGate,
 }
 
 /// What each address answered. The outer error is that of the connection.

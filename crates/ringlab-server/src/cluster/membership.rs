@@ -8,7 +8,6 @@ use ringlab_core::store::protocol::layout::{Change, ChangeError, Placement, Step
 use ringlab_core::store::supervision::Submission;
 use ringlab_core::store::{AdminCommand, Input};
 use ringlab_wire::{AdminRequest, ChangeRequest, Response};
-use utoipa::IntoParams;
 
 use super::plan::describe;
 use super::view::share;
@@ -18,18 +17,13 @@ use crate::config::NODES_MAX;
 use crate::driver::Job;
 use crate::peer::unexpected_response;
 
-#[derive(Clone, Copy, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Clone, Copy)]
 pub(crate) struct ChangeOptions {
-    /// Return the plan without starting it.
-    #[param(required = false)]
+    /// Whether to return the plan without starting it.
     pub(crate) dry_run: bool,
-    /// Stop all unreachable nodes first. This expels them, even if they still run behind a network
-    /// partition, and loses the writes that only they have.
-    #[param(required = false)]
+    /// Whether to stop all unreachable nodes first.
     pub(crate) force: bool,
-    /// Seconds to wait for the change to finish: 0 to 300, default 10.
-    #[param(value_type = Option<u32>)]
+    /// How long to wait for the change to finish.
     pub(crate) wait: Duration,
 }
 

@@ -19,13 +19,21 @@ use crate::{Config, Error, Peering};
 
 const PERMIT: &str = ".may-found";
 
-/// Creates the directory if necessary, and puts a permit in it.
-pub(crate) fn grant(data: &Path) -> Result<(), Error> {
-    check_unused(data)?;
-    if !data.is_dir() {
-        Directory::open(data).map_err(|error| Error::directory(data, error))?;
+impl Config {
+    /// Allows one new cluster in the data directory `data`, which is created if it is missing. That is
+    /// needed with [`require_init`](Self::require_init), and to found a cluster of processes again
+    /// with the same secret.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the directory holds a cluster, or cannot be written.
+    pub fn allow_founding(data: &Path) -> Result<(), Error> {
+        check_unused(data)?;
+        if !data.is_dir() {
+            Directory::open(data).map_err(|error| Error::directory(data, error))?;
+        }
+        replace_file(data, PERMIT, "")
     }
-    replace_file(data, PERMIT, "")
 }
 
 /// Fails, with the remedy, unless the process may found a cluster by itself.

@@ -10,11 +10,10 @@ use ringlab_core::store::supervision::{JoinProgress, Problem, REJOIN_DELAY};
 use tokio::time::sleep;
 
 use super::enrolment::Enrolment;
-use super::{Cluster, DataDir, Peers, StoppedNode, calls, settings};
+use super::{Cluster, DataDir, Peers, RequestGate, StoppedNode, calls, settings};
 use crate::driver::Report;
-use crate::gate::Gate;
 use crate::peer::{Network, Secret};
-use crate::{Config, Error, Peering, listener};
+use crate::{Config, Error, Peering, socket};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How long requests wait for a new node to be added before they are refused.
@@ -38,7 +37,7 @@ pub(crate) struct PeerPort {
 
 impl PeerPort {
     pub(crate) fn bind(options: &Peering) -> Result<Self, Error> {
-        let (bound, socket) = listener::listen(options.listen)
+        let (bound, socket) = socket::listen(options.listen)
             .and_then(|socket| Ok((socket.local_addr()?, socket.into_std()?)))
             .map_err(|error| Error::listen(options.listen, error))?;
         let advertised = options
@@ -66,7 +65,7 @@ impl Cluster {
     pub(crate) async fn start(
         config: &Config,
         port: Option<&PeerPort>,
-        gate: &Gate,
+        gate: &dyn RequestGate,
     ) -> Result<Arc<Self>, Error> {
         let cluster = match port {
             Some(port) => start_peer(config, port, gate).await?,
@@ -103,7 +102,7 @@ impl Cluster {
 
     /// Stops a node that the cluster did not add, and gives its id up so that the process can join
     /// afresh. If the data directory was replaced, only stops. Returns once the directory is free.
-    pub(crate) async fn start_over(self: Arc<Self>, gate: &Gate) -> Result<(), Error> {
+    pub(crate) async fn start_over(self: Arc<Self>, gate: &dyn RequestGate) -> Result<(), Error> {
         let is_replaced = self.data_dir.lock().await.is_replaced();
         gate.refuse(match is_replaced {
             true => REPLACED.to_owned(),
@@ -125,7 +124,7 @@ impl Cluster {
 
     /// Waits until a node with an empty directory has learned the layout. Returns `false` if the
     /// cluster does not list it.
-    async fn await_admission(&self, id: NodeId, gate: &Gate) -> bool {
+    async fn await_admission(&self, id: NodeId, gate: &dyn RequestGate) -> bool {
         let started = Instant::now();
         let has_layout = |report: &Report| report.layout.is_some();
         loop {
@@ -151,7 +150,7 @@ impl Cluster {
 
     /// Waits until a new cluster has had `expected` members, so that no write is acknowledged with
     /// fewer copies than intended. Returns `false` if this node's join is rolled back.
-    async fn await_formation(self: &Arc<Self>, expected: u32, gate: &Gate) -> bool {
+    async fn await_formation(self: &Arc<Self>, expected: u32, gate: &dyn RequestGate) -> bool {
         let is_formed = || self.view().layout.last_settled().1.ring.len() >= expected as usize;
         let formation = async {
             while !is_formed() {
@@ -187,7 +186,11 @@ impl Cluster {
     }
 }
 
-async fn start_peer(config: &Config, port: &PeerPort, gate: &Gate) -> Result<Arc<Cluster>, Error> {
+async fn start_peer(
+    config: &Config,
+    port: &PeerPort,
+    gate: &dyn RequestGate,
+) -> Result<Arc<Cluster>, Error> {
     let options = &port.options;
     loop {
         await_secret(config, options, gate).await;
@@ -232,7 +235,7 @@ async fn start_peer(config: &Config, port: &PeerPort, gate: &Gate) -> Result<Arc
 }
 
 /// Waits for a joining process's secret, which another process may be about to create or copy.
-async fn await_secret(config: &Config, options: &Peering, gate: &Gate) {
+async fn await_secret(config: &Config, options: &Peering, gate: &dyn RequestGate) {
     let is_missing = || match options.secret.metadata() {
         Ok(file) => file.is_file() && file.len() == 0,
         Err(error) => error.kind() == std::io::ErrorKind::NotFound,

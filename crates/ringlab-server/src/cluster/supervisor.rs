@@ -15,8 +15,8 @@ use super::admin::wait_until;
 use super::node_dir::{NodeDir, random};
 use super::{Cluster, DataDir, Peers, View, stamp};
 use crate::Error;
+use crate::driver::transport::Transport;
 use crate::driver::{AttachedNode, Job, NodeHandle, Report};
-use crate::transport::Transport;
 
 const INTERVAL: Duration = Duration::from_millis(250);
 /// The minimum time between two starts of a node.

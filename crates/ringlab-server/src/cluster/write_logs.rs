@@ -16,8 +16,7 @@ use tokio::time::{interval, sleep};
 use super::Cluster;
 use super::view::no_node;
 use crate::api_error::ApiResult;
-use crate::backend::WriteReport;
-use crate::watches::{WriteLog, Writes};
+use crate::backend::{WriteLog, WriteReport, Writes};
 
 /// How often new members, and those whose logs could not be read, are tried.
 const MEMBERS_INTERVAL: Duration = Duration::from_secs(1);

@@ -2,13 +2,9 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
-
-use ringlab_core::store::model::version::ClusterId;
+use std::path::PathBuf;
 
 use super::NODES_MAX;
-use crate::Error;
-use crate::peer::Secret;
 
 /// How a process reaches the others of its cluster.
 #[derive(Clone, Debug)]
@@ -48,16 +44,6 @@ impl Peering {
             standby: false,
             secret: Self::DEFAULT_SECRET.into(),
         }
-    }
-
-    /// Creates the secret of a new cluster, readable only by its owner.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the file exists or cannot be written.
-    pub fn create_secret(path: &Path) -> Result<(), Error> {
-        let id = getrandom::u64().map_err(|error| Error::data(path, error))?;
-        Secret::generate(ClusterId(id)).create(path)
     }
 
     /// Returns the sorted addresses of the processes that may form a new cluster.

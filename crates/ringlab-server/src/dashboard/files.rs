@@ -11,6 +11,11 @@ use flate2::read::GzEncoder;
 use tokio::sync::OnceCell;
 use tokio::task::spawn_blocking;
 
+/// What to do about a build without the dashboard.
+pub const NOT_INCLUDED: &str = "this build of Ringlab does not include the dashboard; use \
+    the binary from the release archive, or run `cargo xtask dist` in a clone of the \
+    repository and unpack the archive that it writes to target/dist/";
+
 const INDEX: &str = "index.html";
 /// Tells the page that a server is behind it, which turns on its Live view.
 const LIVE_HEAD: &str = r#"<head><meta name="ringlab-live" content="../">"#;

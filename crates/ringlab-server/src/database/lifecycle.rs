@@ -18,8 +18,8 @@ use super::closed;
 use super::directories::{self, Users};
 use crate::api_error::ApiResult;
 use crate::backend::{Backend, Shared};
+use crate::cluster::NoGate;
 use crate::driver::relay;
-use crate::gate::Gate;
 use crate::store::Store;
 use crate::watches::Watches;
 use crate::{Config, Error};
@@ -182,8 +182,7 @@ impl Opening {
     async fn run(self) {
         let (config, users) = (&self.config, &self.earlier_users);
         users.await_closing().await;
-        // Only a process with peers reports its progress to the gate.
-        let store = match Store::open(config, None, &Gate::new(config)).await {
+        let store = match Store::open(config, None, &NoGate).await {
             Ok(store) => store,
             Err(error) => return drop(self.result.send(Err(users.explain(error)))),
         };

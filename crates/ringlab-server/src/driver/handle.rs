@@ -8,9 +8,9 @@ use std::time::{Duration, Instant};
 use ringlab_disk::directory::StrandedFiles;
 
 use super::reporter::Published;
+use super::transport::Transport;
 use super::{Driver, IdleNode, Job, Mailbox, Node, Report, Reporter, mailbox};
-use crate::transport::Transport;
-use crate::watches::WriteLog;
+use crate::backend::WriteLog;
 
 /// A node that runs, or once failed to. Dropping the handle stops it.
 pub(crate) struct NodeHandle {

@@ -14,12 +14,13 @@ use ringlab_client::{
 use ringlab_core::ring::NodeId;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use utoipa::IntoParams;
 use utoipa_axum::routes;
 
 use super::query::Query;
 use super::{App, AppState, Routes};
-use crate::api_error::{ApiError, ApiResult, HttpResult};
 use crate::cluster::{ChangeOptions, Edit, explain_setting, parse_setting};
+use crate::http_error::{ApiError, ApiResult, HttpResult};
 use crate::store::Store;
 
 const BODY_BYTES_MAX: usize = 16 << 10;
@@ -27,6 +28,24 @@ const WAIT_SECONDS_MAX: u32 = 300;
 
 type IdPath = Result<Path<u32>, PathRejection>;
 type Reply<T> = HttpResult<(StatusCode, Json<T>)>;
+
+#[derive(IntoParams)]
+#[into_params(parameter_in = Query)]
+#[expect(
+    dead_code,
+    reason = "it only describes the query in the OpenAPI document"
+)]
+struct ChangeQuery {
+    /// Return the plan without starting it.
+    #[param(required = false)]
+    dry_run: bool,
+    /// Stop all unreachable nodes first. This expels them, even if they still run behind a network
+    /// partition, and loses the writes that only they have.
+    #[param(required = false)]
+    force: bool,
+    /// Seconds to wait for the change to finish: 0 to 300, default 10.
+    wait: Option<u32>,
+}
 
 pub(super) fn routes() -> Routes {
     Routes::default()
@@ -66,7 +85,7 @@ async fn status(State(app): AppState) -> Json<StatusResponse> {
 /// If each node is a process, this takes one that was started with `--standby`.
 #[utoipa::path(
     post, path = "/v1/admin/nodes", tag = "admin",
-    params(ChangeOptions), request_body = Option<NewNode>,
+    params(ChangeQuery), request_body = Option<NewNode>,
     responses((status = "2XX", description = "202 while running, otherwise 200", body = Plan)),
 )]
 async fn add_node(State(app): AppState, uri: Uri, body: Body) -> Reply<Plan> {
@@ -76,7 +95,7 @@ async fn add_node(State(app): AppState, uri: Uri, body: Body) -> Reply<Plan> {
 /// Change a node's weight or zone
 #[utoipa::path(
     patch, path = "/v1/admin/nodes/{id}", tag = "admin",
-    params(("id" = u32, Path), ChangeOptions), request_body = NodeUpdate,
+    params(("id" = u32, Path), ChangeQuery), request_body = NodeUpdate,
     responses((status = "2XX", description = "202 while running, otherwise 200", body = Plan)),
 )]
 async fn update_node(State(app): AppState, id: IdPath, uri: Uri, body: Body) -> Reply<Plan> {
@@ -90,7 +109,7 @@ async fn update_node(State(app): AppState, id: IdPath, uri: Uri, body: Body) -> 
 /// their other replicas.
 #[utoipa::path(
     delete, path = "/v1/admin/nodes/{id}", tag = "admin",
-    params(("id" = u32, Path), ChangeOptions),
+    params(("id" = u32, Path), ChangeQuery),
     responses((status = "2XX", description = "202 while running, otherwise 200", body = Plan)),
 )]
 async fn remove_node(State(app): AppState, id: IdPath, uri: Uri) -> Reply<Plan> {
@@ -102,7 +121,7 @@ async fn remove_node(State(app): AppState, id: IdPath, uri: Uri) -> Reply<Plan> 
 /// The new node has a new id and directory. It keeps the name, weight and zone, and so the ranges.
 #[utoipa::path(
     post, path = "/v1/admin/nodes/{id}/replace", tag = "admin",
-    params(("id" = u32, Path), ChangeOptions),
+    params(("id" = u32, Path), ChangeQuery),
     responses((status = "2XX", description = "202 while running, otherwise 200", body = Plan)),
 )]
 async fn replace_node(State(app): AppState, id: IdPath, uri: Uri) -> Reply<Plan> {

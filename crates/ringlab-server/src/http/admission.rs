@@ -9,7 +9,7 @@ use ringlab_core::store::api::Conditions;
 
 use super::{App, conditions, keys};
 use crate::access::Permission;
-use crate::api_error::ErrorBody;
+use crate::http_error::ErrorBody;
 
 /// A request in progress.
 pub(super) struct Admission<'a> {

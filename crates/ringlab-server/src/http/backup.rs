@@ -8,7 +8,7 @@ use std::time::Duration;
 use utoipa_axum::routes;
 
 use super::Routes;
-use crate::api_error::{ApiError, ApiResult};
+use crate::http_error::{ApiError, ApiResult};
 
 const RETRIES_MAX: u32 = 3;
 const RETRY_PAUSE: Duration = Duration::from_millis(100);

@@ -22,8 +22,8 @@ use super::query::{Query, QuorumParams};
 use super::scheduler::Scheduler;
 use super::shards::run_by_shard;
 use super::{App, AppState, Routes};
-use crate::api_error::{ApiResult, Code, HttpResult};
 use crate::backend::{Shard, largest_value};
+use crate::http_error::{ApiResult, Code, HttpResult};
 
 /// The memory reserved for each result, apart from its values.
 const RESULT_BYTES: usize = 512;

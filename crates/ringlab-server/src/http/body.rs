@@ -12,8 +12,8 @@ use tokio::time::{Instant, timeout_at};
 use super::limits::take_if;
 use crate::Config;
 use crate::access::Permission;
-use crate::api_error::{ApiError, ApiResult, Code};
 use crate::backend::{KeyLimit, Limit, Permit, Usage, share_of};
+use crate::http_error::{ApiError, ApiResult, Code};
 
 /// Bodies up to this size are bounded by the connection limit alone, so that small requests keep
 /// working while large ones fill the budget.

@@ -19,8 +19,8 @@ use super::encoding::decode_key;
 use super::keys::value_response;
 use super::query::Query;
 use super::{App, AppState, Routes, conditions};
-use crate::api_error::{ApiError, ApiResult, Code, status_code};
 use crate::cluster::{ChangeOptions, Edit};
+use crate::http_error::{ApiError, ApiResult, Code, status_code};
 
 const BODY_BYTES_MAX: usize = 100 << 10;
 const TEXT: &str = "text/plain; charset=utf-8";

@@ -9,7 +9,7 @@ use axum::response::{IntoResponse, Response};
 use ringlab_core::store::api::{Conditions, Evaluation};
 
 use super::{UNKNOWN_ROUTE, classic, keys};
-use crate::api_error::{Code, ErrorBody};
+use crate::http_error::{Code, ErrorBody};
 
 pub(super) fn parse(headers: &HeaderMap) -> Conditions {
     let list = |name: HeaderName| {

@@ -6,8 +6,8 @@ use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 
 use super::{AppState, Routes};
-use crate::api_error::{Code, HttpResult};
-use crate::dashboard::NOT_INCLUDED;
+use crate::dashboard::files::NOT_INCLUDED;
+use crate::http_error::{Code, HttpResult};
 
 pub(super) fn routes() -> Routes {
     Routes::default()

@@ -10,7 +10,7 @@ use std::sync::{Mutex, PoisonError};
 
 use axum::http::{HeaderMap, HeaderName};
 
-use crate::api_error::{ApiResult, Code};
+use crate::http_error::{ApiResult, Code};
 
 const REQUEST_ID: HeaderName = HeaderName::from_static("ringlab-request-id");
 /// The number of latest ids that are always remembered. Up to twice as many are.

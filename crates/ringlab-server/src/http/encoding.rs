@@ -6,7 +6,7 @@ use ringlab_core::store::text::encode_value;
 pub(super) use ringlab_core::store::text::{decode_key, decode_value, encode_key, unescape};
 use serde::{Deserialize, Serialize};
 
-use crate::api_error::{ApiError, ApiResult};
+use crate::http_error::{ApiError, ApiResult};
 
 pub(super) fn encode_sibling(object: &Object) -> Sibling {
     Sibling {

@@ -6,7 +6,7 @@ use ringlab_client::Health;
 use utoipa_axum::routes;
 
 use super::{AppState, Routes};
-use crate::api_error::HttpResult;
+use crate::http_error::HttpResult;
 
 pub(super) fn routes() -> Routes {
     Routes::default()

@@ -9,7 +9,7 @@ use utoipa_axum::routes;
 use super::encoding::{from_json, unescape};
 use super::query::{Query, QuorumParams};
 use super::{AppState, Routes};
-use crate::api_error::{ErrorBody, HttpResult};
+use crate::http_error::{ErrorBody, HttpResult};
 
 /// Enough for the longest key, fully escaped.
 pub(super) const BODY_BYTES_MAX: usize = 64 << 10;

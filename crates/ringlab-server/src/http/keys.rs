@@ -22,7 +22,7 @@ use super::encoding::{decode_key, encode_sibling, to_json};
 use super::openapi::Binary;
 use super::query::{Query, QuorumParams};
 use super::{App, AppState, Routes, conditions};
-use crate::api_error::{ApiError, ApiResult, Code, ErrorBody, HttpResult, status_code};
+use crate::http_error::{ApiError, ApiResult, Code, ErrorBody, HttpResult, status_code};
 use crate::workers::offload;
 
 pub(super) const ROUTE: &str = "/v1/keys/{*key}";

@@ -9,8 +9,8 @@ use super::body::UNCOUNTED_BYTES;
 use super::scheduler::Scheduler;
 use crate::Config;
 use crate::access::Permission;
-use crate::api_error::ApiResult;
 use crate::backend::{Backend, KeyLimit, Limit, Permit, Shard, Usage, WHOLE_STORE, share_of};
+use crate::http_error::ApiResult;
 
 /// The read token's single reads in progress on one shard, and again the slots of its batches.
 const READ_TOKEN_READS: usize = REQUESTS_MAX / 4;

@@ -18,7 +18,7 @@ use super::keys::json_response;
 use super::limits::wait_if;
 use super::query::Query;
 use super::{AppState, Routes};
-use crate::api_error::HttpResult;
+use crate::http_error::HttpResult;
 
 /// A page ends early once it has taken this long.
 const PAGE_TIME_MAX: Duration = Duration::from_secs(1);

@@ -21,7 +21,7 @@ use utoipa_axum::routes;
 use super::{AppState, Routes, keys};
 use crate::backend::Usage;
 use crate::cluster::Cluster;
-use crate::listener::ClientConnection;
+use crate::listener::client_connection::ClientConnection;
 use crate::store::Store;
 
 const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";

@@ -14,7 +14,7 @@ use utoipa_axum::routes;
 
 use super::classic::ClassicError;
 use super::{AppState, Routes};
-use crate::api_error::ErrorBody;
+use crate::http_error::ErrorBody;
 
 /// Media types of the API that client generators do not know. They would leave such a body out.
 const UNCOMMON_TYPES: [&str; 2] = ["application/x-ndjson", "application/openmetrics-text"];

@@ -10,7 +10,7 @@ use utoipa_axum::routes;
 use super::encoding::encode_key;
 use super::query::Query;
 use super::{AppState, Routes};
-use crate::api_error::{Code, HttpResult};
+use crate::http_error::{Code, HttpResult};
 use crate::store::Store;
 
 const SAMPLE_KEYS: u32 = 5_000;

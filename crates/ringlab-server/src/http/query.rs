@@ -7,7 +7,7 @@ use ringlab_core::store::api::Quorum;
 use utoipa::IntoParams;
 
 use super::encoding::unescape;
-use crate::api_error::{ApiError, ApiResult};
+use crate::http_error::{ApiError, ApiResult};
 
 pub(super) struct Query<'a>(&'a str);
 

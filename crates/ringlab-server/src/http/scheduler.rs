@@ -13,8 +13,8 @@ use futures_util::stream::FuturesUnordered;
 use ringlab_core::store::api::batch::group_by_key;
 use tokio::time::{Instant, timeout_at};
 
-use crate::api_error::ApiResult;
 use crate::backend::{KeyLimit, Permit, Shard, Usage};
+use crate::http_error::ApiResult;
 
 /// How many full groups fit in the slots. While one waits for a sync, the nodes work on the others.
 const GROUPS_IN_FLIGHT: usize = 4;

@@ -10,7 +10,7 @@ use super::encoding::{from_json, unescape};
 use super::increment::BODY_BYTES_MAX;
 use super::query::{Query, QuorumParams};
 use super::{AppState, Routes};
-use crate::api_error::{ErrorBody, HttpResult};
+use crate::http_error::{ErrorBody, HttpResult};
 
 pub(super) fn routes() -> Routes {
     Routes::default().routes(routes!(touch))

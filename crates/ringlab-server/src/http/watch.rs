@@ -22,9 +22,9 @@ use super::limits::take_if;
 use super::query::Query;
 use super::{App, AppState, Routes};
 use crate::access::Permission;
-use crate::api_error::{ApiResult, Code, HttpResult};
 use crate::backend::Permit;
-use crate::listener::ClientConnection;
+use crate::http_error::{ApiResult, Code, HttpResult};
+use crate::listener::client_connection::ClientConnection;
 use crate::watches::Subscription;
 
 const BODY_BYTES_MAX: usize = 1 << 20;

@@ -8,8 +8,8 @@ use tokio::net::TcpStream;
 use tokio::sync::{OwnedSemaphorePermit, watch};
 
 use super::pool::{Activity, Pools, Slot, lock};
-use crate::api_error::{ApiResult, Code};
 use crate::backend::Usage;
+use crate::http_error::{ApiResult, Code};
 
 /// A connection. A watch, and a request for the metrics, carry theirs as an extension.
 #[derive(Clone)]

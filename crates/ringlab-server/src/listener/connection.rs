@@ -19,8 +19,8 @@ use tokio_rustls::TlsAcceptor;
 use super::client_connection::{ClientConnection, Shared};
 use super::pool::lock;
 use super::timeouts::{HeadTimer, Socket, Timeouts};
-use crate::api_error::{ApiError, Code, ErrorBody, status_code};
 use crate::gate::Gate;
+use crate::http_error::{ApiError, Code, ErrorBody, status_code};
 use crate::workers::offload;
 
 /// Maximum size of a request line and its headers. The longest key fits when fully escaped.

@@ -17,7 +17,7 @@ use tokio::net::TcpStream;
 use tokio::time::{Sleep, sleep, sleep_until};
 
 use super::pool::{Activity, lock};
-use crate::gate::Download;
+use crate::http::Download;
 
 /// How long the reader of a [`Download`] may pause.
 const DOWNLOAD_PAUSE_MAX: Duration = Duration::from_secs(60 * 60);

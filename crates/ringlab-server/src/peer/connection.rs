@@ -7,14 +7,12 @@ use std::time::Duration;
 
 use bytes::{Buf, BytesMut};
 use ringlab_core::store::Level;
-use ringlab_wire::{Frame, Packet, VERSION, negotiated_level};
+use ringlab_wire::{Frame, Packet, VERSION};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
-use tokio::net::TcpStream;
 use tokio::sync::Notify;
 use tokio::time::timeout;
-use tokio_rustls::TlsStream;
 
-use super::lock;
+use super::{lock, tls};
 
 /// How long a handshake may take, and how long a peer may send nothing before it counts as down.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
@@ -31,11 +29,11 @@ pub(super) struct Connection {
 }
 
 pub(super) struct Reader {
-    stream: ReadHalf<TlsStream<TcpStream>>,
+    stream: ReadHalf<tls::Stream>,
     buffer: BytesMut,
 }
 
-pub(super) struct Writer(WriteHalf<TlsStream<TcpStream>>);
+pub(super) struct Writer(WriteHalf<tls::Stream>);
 
 /// The frames that wait for one connection. They are dropped with it, and so never sent twice.
 pub(super) struct SendQueue {
@@ -46,8 +44,8 @@ pub(super) struct SendQueue {
 
 impl Connection {
     /// Checks that both sides use the same version of the wire format.
-    pub(super) async fn open(mut stream: TlsStream<TcpStream>) -> io::Result<Self> {
-        stream.get_ref().0.set_nodelay(true)?;
+    pub(super) async fn open(mut stream: tls::Stream) -> io::Result<Self> {
+        let level = tls::prepare(&stream)?;
         stream.write_u32_le(VERSION).await?;
         stream.flush().await?;
         let version = stream.read_u32_le().await?;
@@ -56,7 +54,6 @@ impl Connection {
                 "it uses wire format {version}, not {VERSION}; run the same release on every node"
             )));
         }
-        let level = negotiated_level(stream.get_ref().1.alpn_protocol());
         let (stream, writer) = tokio::io::split(stream);
         Ok(Self {
             reader: Reader {

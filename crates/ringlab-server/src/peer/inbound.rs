@@ -12,12 +12,10 @@ use ringlab_wire::{Call, Contact, Frame, Hello, Packet, Reply, Response};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::oneshot;
 use tokio::task::{AbortHandle, JoinSet};
-use tokio_rustls::LazyConfigAcceptor;
-use tokio_rustls::rustls::server::Acceptor;
 
 use super::connection::{Connection, Reader, SendQueue, invalid, promptly, unexpected_frame};
 use super::{CALLS_MAX, Founding, Network, lock};
-use crate::api_error::{ApiResult, Code, ErrorJson};
+use crate::api_error::{self, ApiResult, Code};
 use crate::config::NODES_MAX;
 use crate::driver::Job;
 
@@ -66,15 +64,12 @@ impl Network {
         socket: TcpStream,
         from: IpAddr,
     ) -> io::Result<(Connection, Option<Contact>)> {
-        let start = LazyConfigAcceptor::new(Acceptor::default(), socket).await?;
-        let name = start.client_hello().server_name().map(str::to_owned);
-        let protocols = start.client_hello().alpn();
-        let founding = protocols.and_then(|mut names| names.find_map(Founding::from_protocol_name));
-        let stream = start.into_stream(self.credentials.server.clone()).await;
-        let stream = stream.inspect_err(|error| {
-            lock(&self.strangers).observe(&name.unwrap_or_default(), from, error);
-        })?;
-        let mut connection = Connection::open(stream.into()).await?;
+        let on_stranger = |node| lock(&self.strangers).observe(node, from);
+        let (stream, protocols) = self.credentials.accept(socket, on_stranger).await?;
+        let founding = protocols
+            .iter()
+            .find_map(|name| Founding::from_protocol_name(name));
+        let mut connection = Connection::open(stream).await?;
         let Packet::Frame(Frame::Hello(hello)) = connection.reader.next().await? else {
             return Err(unexpected_frame());
         };
@@ -198,9 +193,7 @@ impl Network {
 }
 
 fn respond(queue: &SendQueue, number: u64, result: ApiResult<Reply>) {
-    let reply = result.unwrap_or_else(|error| {
-        let error = serde_json::json!(ErrorJson::from(error)).to_string();
-        Reply::Response(Response::Failed(error))
-    });
+    let failed = |error| Reply::Response(Response::Failed(api_error::to_json(&error)));
+    let reply = result.unwrap_or_else(failed);
     queue.push([Packet::Reply(number, reply.into())]);
 }

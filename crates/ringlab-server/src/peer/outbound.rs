@@ -13,13 +13,11 @@ use ringlab_wire::{Call, Frame, Hello, Packet, Reply, Request, Response};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
-use tokio_rustls::rustls;
 
 use super::connection::{Connection, Reader, SendQueue, invalid, promptly, unexpected_frame};
 use super::founding::OTHER_FOUNDING;
-use super::secret::server_name;
 use super::{Founding, Network, lock};
-use crate::api_error::{ApiError, ApiResult, Code, ErrorJson, Remedy};
+use crate::api_error::{self, ApiError, ApiResult, Code, Remedy};
 
 /// Outlasts the deadlines that the receiver applies to an operator's request.
 const CALL_TIME_MAX: Duration = Duration::from_secs(50);
@@ -44,20 +42,17 @@ impl Network {
         to: Option<NodeId>,
     ) -> io::Result<Connection> {
         let from = self.local.get().cloned();
-        let name = server_name(from.as_ref().map(|from| from.id));
-        let name = name.try_into().map_err(invalid)?;
+        let id = from.as_ref().map(|from| from.id);
         let hello = Frame::Hello(Hello {
             cluster: self.cluster.0,
             from,
             to,
         });
-        let connector = &self.credentials.connector;
-        let mut protocols = connector.config().alpn_protocols.clone();
-        protocols.extend(self.founding().map(Founding::protocol_name));
+        let founding = self.founding().map(Founding::protocol_name);
         promptly(async {
             let socket = TcpStream::connect(address).await?;
-            let stream = connector.with_alpn(protocols).connect(name, socket).await;
-            let mut connection = Connection::open(stream.map_err(explain_tls)?.into()).await?;
+            let stream = self.credentials.connect(socket, id, founding).await?;
+            let mut connection = Connection::open(stream).await?;
             connection.writer.send(&hello).await?;
             match connection.reader.next().await? {
                 Packet::Frame(Frame::Welcome(Some(peer))) => {
@@ -134,8 +129,7 @@ impl Session {
         }
         match timeout(CALL_TIME_MAX, response).await {
             Ok(Ok(Reply::Response(Response::Failed(error)))) => {
-                let error = serde_json::from_str::<ErrorJson>(&error);
-                Err(error.map_or_else(|_| unexpected_response(), ApiError::from))
+                Err(api_error::from_json(&error).unwrap_or_else(unexpected_response))
             }
             Ok(Ok(response)) => Ok(response),
             _ => {
@@ -189,17 +183,4 @@ pub(super) fn unreachable_peer(address: &str) -> ApiError {
 pub(crate) fn unexpected_response() -> ApiError {
     let message = "a peer sent an unexpected response; run the same release on every node";
     Code::Internal.error(message).uncertain_if(true)
-}
-
-fn explain_tls(error: io::Error) -> io::Error {
-    match error.get_ref().and_then(|cause| cause.downcast_ref()) {
-        Some(rustls::Error::InvalidCertificate(_)) => invalid(
-            "it does not have this cluster's secret; check the address, and that --cluster-secret \
-             is the same file on both sides",
-        ),
-        Some(rustls::Error::InvalidMessage(_)) => {
-            invalid("it is not a peer port; use the address from --peer-listen, not --listen")
-        }
-        _ => error,
-    }
 }

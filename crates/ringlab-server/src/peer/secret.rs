@@ -12,32 +12,24 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
-use ringlab_core::ring::NodeId;
 use ringlab_core::store::Level;
 use ringlab_core::store::model::version::ClusterId;
 use ringlab_wire::protocol_name;
-use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::{PrivateKeyDer, UnixTime};
 use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use tokio_rustls::rustls::time_provider::TimeProvider;
 use tokio_rustls::rustls::version::TLS13;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore, ServerConfig, crypto};
 
+use super::tls::{Credentials, DOMAIN};
 use crate::Error;
 
-/// Every certificate is valid for the names in this domain, whatever its host's address.
-const DOMAIN: &str = "ringlab.invalid";
 const PREFIX: &str = "ringlab-secret-v1:";
 const FILE_BYTES_MAX: u64 = 1024;
 
 pub(crate) struct Secret {
     pub(crate) cluster: ClusterId,
     authority: KeyPair,
-}
-
-pub(super) struct Credentials {
-    pub(super) server: Arc<ServerConfig>,
-    pub(super) connector: TlsConnector,
 }
 
 /// The time at which certificates are checked. They are not meant to expire, so a machine with a
@@ -159,19 +151,6 @@ impl Secret {
             connector: Arc::new(client).into(),
         })
     }
-}
-
-/// Returns the name that a process asks for. It is not encrypted, so proxies and packet captures can
-/// tell who is dialling.
-pub(super) fn server_name(from: Option<NodeId>) -> String {
-    format!("from-{}.{DOMAIN}", from.map_or(0, |id| id.0))
-}
-
-/// Inverts [`server_name`].
-pub(super) fn dialling_node(name: &str) -> Option<NodeId> {
-    let id = name.strip_prefix("from-")?.strip_suffix(DOMAIN)?;
-    let id = id.strip_suffix('.')?.parse().ok()?;
-    (id != 0).then_some(NodeId(id))
 }
 
 fn generate_key() -> KeyPair {

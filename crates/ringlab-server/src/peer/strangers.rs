@@ -3,13 +3,10 @@
 //!
 //! Such callers are not authenticated, so this only ever leads to a warning.
 
-use std::io;
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
-use tokio_rustls::rustls::{self, AlertDescription};
-
-use super::secret::dialling_node;
+use ringlab_core::ring::NodeId;
 
 /// How long the warning outlasts the latest call. A member redials every second.
 const MEMORY: Duration = Duration::from_secs(15);
@@ -23,22 +20,8 @@ pub(super) struct Strangers {
 }
 
 impl Strangers {
-    /// Records a failed TLS handshake, if it shows that the caller is a node with another secret.
-    pub(super) fn observe(&mut self, server_name: &str, from: IpAddr, error: &io::Error) {
-        let has_other_secret = matches!(
-            error.get_ref().and_then(|cause| cause.downcast_ref()),
-            Some(
-                rustls::Error::InvalidCertificate(_)
-                    | rustls::Error::AlertReceived(
-                        AlertDescription::DecryptError
-                            | AlertDescription::BadCertificate
-                            | AlertDescription::UnknownCA
-                    )
-            )
-        );
-        let Some(node) = dialling_node(server_name).filter(|_| has_other_secret) else {
-            return;
-        };
+    /// Records a call from a node with another secret.
+    pub(super) fn observe(&mut self, node: NodeId, from: IpAddr) {
         self.latest = Some((node.0, from, Instant::now()));
         if self.logged.is_none_or(|at| at.elapsed() >= LOG_INTERVAL)
             && let Some(warning) = self.warning()

@@ -18,7 +18,7 @@ struct Process {
 
 impl Process {
     fn start(secret: &Secret, id: u32, instance: u64, generation: u64) -> Self {
-        let socket = crate::listener::listen((Ipv4Addr::LOCALHOST, 0).into()).unwrap();
+        let socket = crate::socket::listen((Ipv4Addr::LOCALHOST, 0).into()).unwrap();
         let address = socket.local_addr().unwrap().to_string();
         let contact = Contact {
             id: NodeId(id),

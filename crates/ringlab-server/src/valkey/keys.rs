@@ -12,8 +12,9 @@ use super::Gateway;
 use super::read::versions;
 use super::script::NEEDS_SCRIPTS;
 use crate::api_error::{ApiError, ApiResult, Code, Remedy};
-use crate::backend::{Backend, Counts, KeySizes, KeyState, Shard, Usage, WHOLE_STORE, WriteReport};
-use crate::watches::Writes;
+use crate::backend::{
+    Backend, Counts, KeySizes, KeyState, Shard, Usage, WHOLE_STORE, WriteReport, Writes,
+};
 
 /// The context of every read. A client that relies on siblings sends it back and gets an error,
 /// instead of silently overwriting a concurrent write.

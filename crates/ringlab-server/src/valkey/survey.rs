@@ -8,7 +8,8 @@ use std::time::Duration;
 use redis::{RedisResult, cmd, pipe};
 use tokio::time::{Instant, sleep_until};
 
-use super::endpoint::{Address, Endpoint, Options};
+use super::Options;
+use super::endpoint::{Address, Endpoint};
 use super::monitor::{Monitor, Probing};
 use super::scan::check_unchanged;
 use super::topology::Topology;

@@ -3,8 +3,9 @@
 use redis::InfoDict;
 use ringlab_client::{ValkeyNode, ValkeyStatus};
 
+use super::Options;
 use super::clock::Clock;
-use super::endpoint::{Address, Options};
+use super::endpoint::Address;
 use super::replicas::{Replicas, is_replica};
 use super::slot::{SLOTS, slot_of};
 

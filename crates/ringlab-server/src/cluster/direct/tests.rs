@@ -6,7 +6,7 @@ use tempfile::TempDir;
 
 use super::*;
 use crate::Config;
-use crate::gate::Gate;
+use crate::cluster::NoGate;
 
 async fn three_nodes() -> (Arc<Cluster>, TempDir) {
     let directory = tempfile::tempdir().unwrap();
@@ -15,7 +15,7 @@ async fn three_nodes() -> (Arc<Cluster>, TempDir) {
         nodes: Some(3),
         ..Config::default()
     };
-    let cluster = Cluster::start(&config, None, &Gate::new(&config)).await;
+    let cluster = Cluster::start(&config, None, &NoGate).await;
     (cluster.unwrap(), directory)
 }
 

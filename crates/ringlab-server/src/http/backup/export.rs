@@ -14,10 +14,9 @@ use ringlab_core::store::api::{Entry, Object, Scan};
 use ringlab_core::store::backup::{header, record, trailer};
 
 use super::with_retries;
-use crate::api_error::{ApiResult, ErrorBody, HttpResult};
-use crate::gate::Download;
 use crate::http::query::Query;
-use crate::http::{App, AppState};
+use crate::http::{App, AppState, Download};
+use crate::http_error::{ApiResult, ErrorBody, HttpResult};
 use crate::workers::offload;
 
 struct Export {

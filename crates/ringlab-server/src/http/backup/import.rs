@@ -16,13 +16,13 @@ use ringlab_core::store::backup::{Line, Reader, RepeatedKeys, Restored, at_line,
 use tokio::time::Instant;
 
 use super::{retry_if, with_retries};
-use crate::api_error::{ApiError, ApiResult, Code, HttpResult};
 use crate::backend::Shard;
 use crate::http::body::Reservation;
 use crate::http::encoding::encode_key;
 use crate::http::query::Query;
 use crate::http::shards::run_by_shard;
 use crate::http::{App, AppState};
+use crate::http_error::{ApiError, ApiResult, Code, HttpResult};
 
 /// Many times the scheduler's slots, because some of them are idle while a batch finishes.
 const BATCH_KEYS_MAX: usize = 4096;

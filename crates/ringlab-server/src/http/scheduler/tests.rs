@@ -5,8 +5,8 @@ use std::cell::{Cell, RefCell};
 use tokio::task::yield_now;
 
 use super::*;
-use crate::api_error::Code;
 use crate::backend::WHOLE_STORE;
+use crate::http_error::Code;
 
 const DISTINCT: [&[u8]; 8] = [b"a", b"b", b"c", b"d", b"e", b"f", b"g", b"h"];
 

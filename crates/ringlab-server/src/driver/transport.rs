@@ -6,7 +6,7 @@ use std::sync::{PoisonError, RwLock};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::PeerMessage;
 
-use crate::driver::{Job, Mailbox};
+use super::{Job, Mailbox};
 
 /// Delivers messages to the [`Mailbox`] of another node.
 pub(crate) trait Transport: Send + Sync {

@@ -1,0 +1,45 @@
+//! The options of a store that keeps its keys in Valkey.
+
+use std::fmt;
+use std::path::PathBuf;
+
+use super::Tls;
+
+/// How to reach Valkey or Redis, and when to acknowledge a write.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Options {
+    /// `redis://[[user]:password@]host[:port][/database]`, or `rediss://` for TLS. In a cluster,
+    /// any node will do.
+    pub url: String,
+    /// A PEM file of certificates to trust instead of the system's.
+    pub ca_certificate: Option<PathBuf>,
+    /// The client certificate, for nodes that require one.
+    pub identity: Option<Tls>,
+    /// The copies, counting the primary's, that a write needs unless the request gives its own `w`.
+    pub w: u32,
+    /// Counts a copy only once it is synced to the append-only file.
+    pub fsync: bool,
+}
+
+impl Options {
+    /// Connects to `url`, and acknowledges a write as soon as its primary has.
+    pub fn new(url: impl Into<String>) -> Self {
+        Self {
+            url: url.into(),
+            ca_certificate: None,
+            identity: None,
+            w: 1,
+            fsync: false,
+        }
+    }
+}
+
+impl fmt::Debug for Options {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Options")
+            .field("w", &self.w)
+            .field("fsync", &self.fsync)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,91 @@
+//! Checks the options that only a server has.
+
+mod origin;
+
+use std::time::Duration;
+
+use crate::{Config, Error};
+
+const HTTP_THREADS_MAX: usize = 256;
+const BUFFER_BYTES_MIN: usize = 1 << 20;
+const TIMEOUT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// Checks every option, the store's included.
+pub(crate) fn check(config: &Config) -> Result<(), Error> {
+    if let Some(problem) = access_problem(config) {
+        return Err(Error::Config(problem));
+    }
+    config.check()?;
+    let problem = if config
+        .http_threads
+        .is_some_and(|count| count.get() > HTTP_THREADS_MAX)
+    {
+        format!("--http-threads must be from 1 to {HTTP_THREADS_MAX}")
+    } else if config.connections_max == 0 {
+        "the connection limit must be at least 1".to_owned()
+    } else if config.buffer_bytes_max < BUFFER_BYTES_MIN {
+        format!("the buffer limit must be at least {BUFFER_BYTES_MIN} bytes")
+    } else if config.client_timeout.is_zero() || config.client_timeout > TIMEOUT_MAX {
+        "the client timeout must be above zero and at most one day".to_owned()
+    } else if config.idle_timeout > TIMEOUT_MAX {
+        "the idle timeout must be at most one day".to_owned()
+    } else {
+        return Ok(());
+    };
+    Err(Error::Config(problem))
+}
+
+/// Returns the accepted tokens for data, for administration and for reading.
+pub(crate) fn tokens(config: &Config) -> [Vec<String>; 3] {
+    [
+        [&config.token, &config.old_token],
+        [&config.admin_token, &config.old_admin_token],
+        [&config.read_token, &config.old_read_token],
+    ]
+    .map(|role| role.into_iter().flatten().cloned().collect())
+}
+
+fn access_problem(config: &Config) -> Option<String> {
+    let is_token =
+        |token: &String| !token.is_empty() && token.bytes().all(|byte| byte.is_ascii_graphic());
+    let [data, admin, read] = tokens(config);
+    for (flag, current, old) in [
+        ("token", &config.token, &config.old_token),
+        ("admin-token", &config.admin_token, &config.old_admin_token),
+        ("read-token", &config.read_token, &config.old_read_token),
+    ] {
+        if old.is_some() && current.is_none() {
+            return Some(format!(
+                "--old-{flag} needs --{flag}, which replaces it; set both"
+            ));
+        }
+    }
+    let problem = if !is_loopback(config) && config.token.is_none() {
+        return Some(format!(
+            "{} is reachable from other machines; set a token, or listen on 127.0.0.1",
+            config.listen
+        ));
+    } else if !data.iter().chain(&admin).chain(&read).all(is_token) {
+        "a token must be one or more printable ASCII characters, without spaces"
+    } else if config.read_token.is_some() && config.token.is_none() {
+        "--read-token needs --token, because without one every request may write"
+    } else if read
+        .iter()
+        .any(|token| data.contains(token) || admin.contains(token))
+    {
+        "--read-token must differ from --token and --admin-token, old or new, or it could write"
+    } else if config.token.is_none() && config.cors_origins.iter().any(|origin| origin == "*") {
+        "--cors-origin '*' would let every web page read and write this store; set --token, \
+         or name the origins"
+    } else {
+        return config
+            .cors_origins
+            .iter()
+            .find_map(|text| origin::problem(text));
+    };
+    Some(problem.to_owned())
+}
+
+pub(crate) fn is_loopback(config: &Config) -> bool {
+    config.listen.ip().to_canonical().is_loopback()
+}
