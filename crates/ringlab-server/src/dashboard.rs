@@ -42,11 +42,9 @@ impl Dashboard {
         if files.is_empty() {
             return Err(Error::Config(NOT_INCLUDED.into()));
         }
-        let config = Config {
-            listen: address,
-            http_threads: Some(NonZeroUsize::MIN),
-            ..Config::default()
-        };
+        let mut config = Config::default();
+        config.listen = address;
+        config.http_threads = Some(NonZeroUsize::MIN);
         let gate = Gate::new(&config);
         let revalidate = middleware::from_fn(async |request: Request, next: middleware::Next| {
             let conditions = conditions::of("/", &request);

@@ -7,11 +7,11 @@ use axum::body::Body;
 use axum::http::{HeaderValue, Method, Request, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use hyper::body::Incoming;
+use ringlab_db::cluster::RequestGate;
 use tokio::sync::watch;
 
 use crate::Config;
 use crate::access::Access;
-use crate::cluster::RequestGate;
 use crate::http::Api;
 use crate::http_error::{ApiResult, Code, ErrorBody};
 

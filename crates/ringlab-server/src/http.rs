@@ -32,6 +32,9 @@ use axum::extract::{MatchedPath, Request, State};
 use axum::http::{Method, Uri};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
+use ringlab_db::backend::{BULK_SLOTS, Backend, Shared};
+use ringlab_db::store::Store;
+use ringlab_db::watches::Watches;
 use tower_service::Service;
 use utoipa_axum::router::OpenApiRouter;
 
@@ -43,11 +46,8 @@ use self::metrics::RequestMetrics;
 use self::scheduler::Scheduler;
 use crate::Config;
 use crate::access::Access;
-use crate::backend::{BULK_SLOTS, Backend, Shared};
 use crate::dashboard::files::Files;
 use crate::http_error::{Code, ErrorBody};
-use crate::store::Store;
-use crate::watches::Watches;
 use crate::workers::offload;
 
 /// Stands for the route of a request that matches none.

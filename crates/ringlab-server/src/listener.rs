@@ -13,6 +13,7 @@ use std::pin::pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use ringlab_db::socket::listen;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::task::JoinSet;
@@ -24,7 +25,6 @@ use self::pool::{Activity, Pools};
 use self::timeouts::Timeouts;
 pub use self::tls::Certificate;
 use crate::gate::Gate;
-use crate::socket::listen;
 use crate::workers::Workers;
 use crate::{Config, Error, validation};
 

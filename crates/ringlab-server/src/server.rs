@@ -5,15 +5,16 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use ringlab_db::DirectoryUsers;
+use ringlab_db::cluster::{PeerPort, RequestGate};
+use ringlab_db::store::Store;
+use ringlab_db::watches::Watches;
 use tokio::time::sleep;
 
-use crate::cluster::{PeerPort, RequestGate};
 use crate::gate::Gate;
 use crate::listener::{Certificate, Listener};
-use crate::store::Store;
-use crate::watches::Watches;
 use crate::workers::Workers;
-use crate::{Config, Error, database, http, validation};
+use crate::{Config, Error, http, validation};
 
 /// The pause before a running server tries again to open its store.
 const REOPEN_INTERVAL: Duration = Duration::from_secs(3);
@@ -40,7 +41,7 @@ impl Server {
     /// if a directory is in use, has a newer format or belongs to another node or cluster.
     pub async fn start(config: Config) -> Result<Self, Error> {
         validation::check(&config)?;
-        database::Users::of(&config).await_closing().await;
+        DirectoryUsers::of(&config).await_closing().await;
         let gate = Gate::new(&config);
         let mut listener = Listener::bind(&config, gate.clone())?;
         let port = config.peering.as_ref().map(PeerPort::bind).transpose()?;

@@ -13,11 +13,10 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::thread;
 
+use ringlab_db::driver::relay;
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
-
-use crate::driver::relay;
 
 thread_local! {
     /// The runtime that takes this thread's offloaded work. Set only on a worker.

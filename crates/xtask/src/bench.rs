@@ -93,7 +93,7 @@ fn database(checkout: &Checkout) -> Result<(), Failure> {
     process::run(checkout.cargo().args([
         "run",
         "--release",
-        "--package=ringlab-server",
+        "--package=ringlab-db",
         "--example=beside_redb",
     ]))
 }

@@ -35,7 +35,7 @@ impl Suite {
         match executable.folder.file_name().and_then(|name| name.to_str()) {
             Some("ringlab-core") => Suite::Core,
             Some("ringlab-sim") => Suite::Simulator,
-            Some("ringlab-server") => Suite::Server,
+            Some("ringlab-db" | "ringlab-server") => Suite::Server,
             Some("ringlab-cli") => Suite::Command,
             _ => Suite::Others,
         }

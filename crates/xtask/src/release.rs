@@ -12,10 +12,11 @@ use crate::tier::Tier;
 use crate::{VERSION, apt, browser, dist, files, git, node, stamp, tidy};
 
 /// The crates that are published as libraries.
-pub(crate) const LIBRARIES: [&str; 9] = [
+pub(crate) const LIBRARIES: [&str; 10] = [
     "ringlab",
     "ringlab-client",
     "ringlab-core",
+    "ringlab-db",
     "ringlab-disk",
     "ringlab-keyfile",
     "ringlab-plan",

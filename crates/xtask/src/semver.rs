@@ -4,7 +4,7 @@ use std::ffi::{OsStr, OsString};
 
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
-use crate::{release, tools};
+use crate::{git, release, tools};
 
 const LAST_RELEASE: &str = "04d5a9a8";
 
@@ -20,16 +20,20 @@ pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure>
         }
     };
     tools::cargo_semver_checks(checkout)?;
-    // The tool does not follow re-exports, so ringlab-compat imports each path of `ringlab` instead.
-    let packages = release::LIBRARIES
-        .into_iter()
-        .filter(|&name| name != "ringlab");
+    let mut packages = Vec::new();
+    for name in release::LIBRARIES {
+        // The tool does not follow re-exports, so ringlab-compat imports each path of `ringlab` instead.
+        // A crate that the baseline lacks has nothing to break.
+        if name != "ringlab" && git::has_path(checkout, revision, &format!("crates/{name}"))? {
+            packages.push(format!("--package={name}"));
+        }
+    }
     process::run(
         checkout
             .cargo()
             // A minor release may add and deprecate items, whatever the version numbers say.
             .args(["semver-checks", "--release-type", "minor"])
-            .args(packages.map(|name| format!("--package={name}")))
+            .args(packages)
             .arg("--baseline-rev")
             .arg(revision)
             // The tool treats hidden items as removed, so this makes the aliases visible to it.

@@ -12,6 +12,8 @@ use ringlab_client::{
     NewNode, NodeUpdate, Plan, Progress, SettingList, Status, StatusResponse, StoreStatus,
 };
 use ringlab_core::ring::NodeId;
+use ringlab_db::cluster::{ChangeOptions, Edit, explain_setting, parse_setting};
+use ringlab_db::store::Store;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use utoipa::IntoParams;
@@ -19,9 +21,7 @@ use utoipa_axum::routes;
 
 use super::query::Query;
 use super::{App, AppState, Routes};
-use crate::cluster::{ChangeOptions, Edit, explain_setting, parse_setting};
 use crate::http_error::{ApiError, ApiResult, HttpResult};
-use crate::store::Store;
 
 const BODY_BYTES_MAX: usize = 16 << 10;
 const WAIT_SECONDS_MAX: u32 = 300;

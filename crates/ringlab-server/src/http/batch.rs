@@ -10,6 +10,7 @@ use ringlab_client::{Batch, BatchResults, OperationKind, OperationResult};
 use ringlab_core::store::api::batch::{BYTES_MAX, OPERATIONS_MAX, ResponseSize};
 use ringlab_core::store::api::{Arguments, Operation, Quorum, Reply, Written};
 use ringlab_core::store::protocol::RequestKind;
+use ringlab_db::backend::{Shard, largest_value};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use tokio::time::Instant;
@@ -22,7 +23,6 @@ use super::query::{Query, QuorumParams};
 use super::scheduler::Scheduler;
 use super::shards::run_by_shard;
 use super::{App, AppState, Routes};
-use crate::backend::{Shard, largest_value};
 use crate::http_error::{ApiResult, Code, HttpResult};
 
 /// The memory reserved for each result, apart from its values.

@@ -7,12 +7,12 @@ use axum::http::request::Parts;
 use bytes::Bytes;
 use futures_util::{FutureExt, StreamExt};
 use ringlab_core::ring::hash::{Token, token};
+use ringlab_db::backend::{KeyLimit, Limit, Permit, Usage, share_of};
 use tokio::time::{Instant, timeout_at};
 
 use super::limits::take_if;
 use crate::Config;
 use crate::access::Permission;
-use crate::backend::{KeyLimit, Limit, Permit, Usage, share_of};
 use crate::http_error::{ApiError, ApiResult, Code};
 
 /// Bodies up to this size are bounded by the connection limit alone, so that small requests keep

@@ -9,6 +9,7 @@ use axum::routing::get;
 use ringlab_client::NewNode;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::api::{Object, Quorum, Reply, Write};
+use ringlab_db::cluster::{ChangeOptions, Edit};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
@@ -19,7 +20,6 @@ use super::encoding::decode_key;
 use super::keys::value_response;
 use super::query::Query;
 use super::{App, AppState, Routes, conditions};
-use crate::cluster::{ChangeOptions, Edit};
 use crate::http_error::{ApiError, ApiResult, Code, status_code};
 
 const BODY_BYTES_MAX: usize = 100 << 10;

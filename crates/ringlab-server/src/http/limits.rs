@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use ringlab_core::ring::hash::token;
 use ringlab_core::store::api::REQUESTS_MAX;
+use ringlab_db::backend::{Backend, KeyLimit, Limit, Permit, Shard, Usage, WHOLE_STORE, share_of};
 
 use super::body::UNCOUNTED_BYTES;
 use super::scheduler::Scheduler;
 use crate::Config;
 use crate::access::Permission;
-use crate::backend::{Backend, KeyLimit, Limit, Permit, Shard, Usage, WHOLE_STORE, share_of};
 use crate::http_error::ApiResult;
 
 /// The read token's single reads in progress on one shard, and again the slots of its batches.

@@ -15,14 +15,14 @@ use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 use ringlab_client::{Health, NodeCondition, NodeStatus, OperationKind, Traffic};
+use ringlab_db::backend::Usage;
+use ringlab_db::cluster::Cluster;
+use ringlab_db::store::Store;
 use ringlab_wire::{Counters, Details};
 use utoipa_axum::routes;
 
 use super::{AppState, Routes, keys};
-use crate::backend::Usage;
-use crate::cluster::Cluster;
 use crate::listener::client_connection::ClientConnection;
-use crate::store::Store;
 
 const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 /// Other methods share one label, so that clients cannot create series.

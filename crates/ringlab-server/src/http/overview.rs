@@ -4,6 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::Uri;
 use ringlab_client::{Overview, Placement, Sample, SampledKey};
+use ringlab_db::store::Store;
 use tokio::time::{Duration, timeout};
 use utoipa_axum::routes;
 
@@ -11,7 +12,6 @@ use super::encoding::encode_key;
 use super::query::Query;
 use super::{AppState, Routes};
 use crate::http_error::{Code, HttpResult};
-use crate::store::Store;
 
 const SAMPLE_KEYS: u32 = 5_000;
 const SAMPLE_KEYS_MAX: u32 = 10_000;

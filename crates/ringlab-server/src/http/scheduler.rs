@@ -11,9 +11,9 @@ use std::time::{self, Duration};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use ringlab_core::store::api::batch::group_by_key;
+use ringlab_db::backend::{KeyLimit, Permit, Shard, Usage};
 use tokio::time::{Instant, timeout_at};
 
-use crate::backend::{KeyLimit, Permit, Shard, Usage};
 use crate::http_error::ApiResult;
 
 /// How many full groups fit in the slots. While one waits for a sync, the nodes work on the others.

@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
 use ringlab_core::store::api::batch::group_by_key;
-
-use crate::backend::{Backend, Shard, WHOLE_STORE};
+use ringlab_db::backend::{Backend, Shard, WHOLE_STORE};
 
 /// Calls `run` concurrently for each shard, with the ascending indexes of its `keys`, and returns the
 /// results in index order. `run` must return one result per index.

@@ -12,6 +12,8 @@ use futures_util::{FutureExt, StreamExt};
 use ringlab_client::{KeyChange, KeyChanges, WatchRequest};
 use ringlab_core::store::api::batch::ResponseSize;
 use ringlab_core::store::api::{Reply, Versions, Watch};
+use ringlab_db::backend::Permit;
+use ringlab_db::watches::Subscription;
 use tokio::time::sleep;
 use utoipa_axum::routes;
 
@@ -22,10 +24,8 @@ use super::limits::take_if;
 use super::query::Query;
 use super::{App, AppState, Routes};
 use crate::access::Permission;
-use crate::backend::Permit;
 use crate::http_error::{ApiResult, Code, HttpResult};
 use crate::listener::client_connection::ClientConnection;
-use crate::watches::Subscription;
 
 const BODY_BYTES_MAX: usize = 1 << 20;
 /// The number of keys that one request reads at once, which bounds the values held in memory.

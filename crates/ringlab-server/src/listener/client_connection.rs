@@ -3,12 +3,12 @@
 use std::future::poll_fn;
 use std::sync::{Arc, Mutex};
 
+use ringlab_db::backend::Usage;
 use tokio::io::ReadBuf;
 use tokio::net::TcpStream;
 use tokio::sync::{OwnedSemaphorePermit, watch};
 
 use super::pool::{Activity, Pools, Slot, lock};
-use crate::backend::Usage;
 use crate::http_error::{ApiResult, Code};
 
 /// A connection. A watch, and a request for the metrics, carry theirs as an extension.

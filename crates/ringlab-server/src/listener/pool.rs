@@ -4,10 +4,9 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use ringlab_db::backend::{Refusals, Usage, share_of};
 use tokio::sync::Notify;
 use tokio::time::sleep;
-
-use crate::backend::{Refusals, Usage, share_of};
 
 /// A connection that was in use more recently is not evicted. Its client may be sending a write,
 /// and could not tell whether that had been stored.

@@ -30,12 +30,14 @@ pub(crate) enum Sources {
 }
 
 pub(super) const SIMULATOR: Sources = Sources::Tests(&["crates/ringlab-sim/*.rs"]);
-pub(super) const SERVER: Sources = Sources::Tests(&["crates/ringlab-server/*.rs"]);
+pub(super) const SERVER: Sources =
+    Sources::Tests(&["crates/ringlab-db/*.rs", "crates/ringlab-server/*.rs"]);
 pub(super) const COMMAND: Sources = Sources::Tests(&["crates/ringlab-cli/*.rs"]);
 pub(super) const OTHER_CRATES: Sources = Sources::Tests(&[
     "*.rs",
     ":!crates/ringlab-bench",
     ":!crates/ringlab-cli",
+    ":!crates/ringlab-db",
     ":!crates/ringlab-server",
     ":!crates/ringlab-sim",
     // Its tests name the pages of a repository that they create.

@@ -1,5 +1,5 @@
-//! Checks that the modules of the core, the planner, the simulator and the dashboard depend on each
-//! other in one direction.
+//! Checks that the modules of the core, the planner, the simulator, the database, the server and the
+//! dashboard depend on each other in one direction.
 
 use super::Violation;
 use super::paths::{is_within, references};
@@ -52,6 +52,51 @@ const CRATES: &[(&str, &[&str])] = &[
             "campaign::shrink",
             "scenario",
             "compat",
+        ],
+    ),
+    (
+        "crates/ringlab-db/src/",
+        &[
+            "clock",
+            "socket",
+            "api_error",
+            // The capitalized names are types, which are imported from the crate's root.
+            "error",
+            "Error",
+            "config",
+            "Config",
+            "Peering",
+            "backend",
+            "watches",
+            "driver",
+            "peer",
+            "cluster",
+            "valkey",
+            "store",
+            "offline",
+            "database",
+        ],
+    ),
+    (
+        "crates/ringlab-server/src/",
+        &[
+            // The types that the crate's root imports from `ringlab-db`.
+            "Config",
+            "Error",
+            "Tls",
+            // Its own modules.
+            "validation",
+            "http_error",
+            "workers",
+            "access",
+            "dashboard::files",
+            "listener::pool",
+            "listener::client_connection",
+            "http",
+            "gate",
+            "listener",
+            "dashboard",
+            "server",
         ],
     ),
     (
@@ -174,6 +219,8 @@ mod tests {
             ),
             ("ringlab-core/src/ring.rs", "use crate::old_alias::Node;"),
             ("ringlab-core/src/unlisted.rs", ""),
+            ("ringlab-db/src/driver.rs", "use crate::cluster::Cluster;"),
+            ("ringlab-server/src/http/keys.rs", "use crate::gate::Gate;"),
             ("ringlab-sim/src/world/cluster.rs", "use crate::campaign;"),
             ("ringlab-sim/src/campaign/checker.rs", "use super::run;"),
         ] {

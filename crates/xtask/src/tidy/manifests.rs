@@ -12,7 +12,8 @@ const INTERNAL: &[(&str, &[&str])] = &[
     ("sim", &["core", "keyfile"]),
     ("disk", &["core"]),
     ("wire", &["core"]),
-    ("server", &["client", "core", "disk", "wire"]),
+    ("db", &["client", "core", "disk", "wire"]),
+    ("server", &["client", "core", "db", "wire"]),
     ("client", &[]),
     ("cli", &["client", "core", "keyfile", "plan", "server"]),
     ("loadgen", &[]),
@@ -47,11 +48,20 @@ const PLATFORM: &[(&[&str], &[&str])] = &[
             "ringlab-yew-app",
         ],
     ),
+    (&["utoipa"], &["ringlab-client", "ringlab-server"]),
     (&["yew"], &["ringlab-web", "ringlab-yew-app"]),
-    (&["axum"], &["ringlab-server", "ringlab-loadgen"]),
+    (
+        &["axum", "hyper", "utoipa-axum"],
+        &["ringlab-server", "ringlab-loadgen"],
+    ),
     (
         &["tokio"],
-        &["ringlab-server", "ringlab-cli", "ringlab-loadgen"],
+        &[
+            "ringlab-db",
+            "ringlab-server",
+            "ringlab-cli",
+            "ringlab-loadgen",
+        ],
     ),
 ];
 

@@ -13,10 +13,10 @@ use ringlab_client::ImportResponse;
 use ringlab_core::store::Config;
 use ringlab_core::store::api::{Object, Precondition, Quorum, Write};
 use ringlab_core::store::backup::{Line, Reader, RepeatedKeys, Restored, at_line, check_limits};
+use ringlab_db::backend::Shard;
 use tokio::time::Instant;
 
 use super::{retry_if, with_retries};
-use crate::backend::Shard;
 use crate::http::body::Reservation;
 use crate::http::encoding::encode_key;
 use crate::http::query::Query;

@@ -2,10 +2,10 @@
 
 use std::cell::{Cell, RefCell};
 
+use ringlab_db::backend::WHOLE_STORE;
 use tokio::task::yield_now;
 
 use super::*;
-use crate::backend::WHOLE_STORE;
 use crate::http_error::Code;
 
 const DISTINCT: [&[u8]; 8] = [b"a", b"b", b"c", b"d", b"e", b"f", b"g", b"h"];

@@ -1,0 +1,58 @@
+//! Answers gets on their callers' threads, by the core's direct path.
+
+use std::iter;
+use std::sync::atomic::Ordering;
+
+use ringlab_core::store::Request;
+use ringlab_core::store::api::{Client, Fitness};
+use ringlab_core::store::model::version::Siblings;
+
+use super::Cluster;
+
+impl Cluster {
+    /// Tells the cluster that all its requests come from `count` threads.
+    pub fn set_caller_threads(&self, count: usize) {
+        self.caller_threads.store(count, Ordering::Relaxed);
+    }
+
+    /// Answers a get, or returns `None` if it must be sent as usual. It never waits for a node.
+    ///
+    /// All locks here are read locks, so gets do not exclude each other. A get locks one node at a time, and
+    /// holds no lock while it compares records.
+    pub(crate) fn read_directly(&self, request: Request) -> Option<Siblings> {
+        // The get ends before another request could miss its slot, so a free one is enough.
+        if self.peers.is_some() || !self.limits.operations.has_room() {
+            return None;
+        }
+        let state = self.state();
+        // Each node has a thread. Fewer callers than that would be overloaded by the reads of all replicas,
+        // while the nodes' cores stood idle.
+        if self.caller_threads.load(Ordering::Relaxed) < state.nodes.len() {
+            return None;
+        }
+        let placement = state.layout.placement();
+        let mut client = Client::new(request, self.deployment(), placement.sizes.r);
+        // No report is needed, because the direct path checks each replica itself.
+        let coordinator = client.pick_coordinator(placement, iter::empty(), |_| Fitness::Fit)?;
+        let round = client.start_read(&self.write_order.shared_sequencer())?;
+        let read = state
+            .nodes
+            .get(&coordinator)?
+            .idle()
+            .read_directly(&round)?;
+        drop(state);
+        let answer = read.finish(|id, stage| {
+            let state = self.state();
+            state
+                .nodes
+                .get(&id)?
+                .idle()
+                .record_at_once(client.key(), stage)
+        })?;
+        let may_answer = client.may_answer(&self.write_order.shared_sequencer(), &answer.siblings);
+        may_answer.then_some(answer.siblings)
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,80 @@
+//! The ring, its transfers and key samples, for the dashboard.
+
+use ringlab_client::RingOverview;
+use ringlab_core::ring::TokenRange;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::store::api::{Quorum, Scan};
+use ringlab_core::store::storage::RangeSet;
+
+use super::{Cluster, plan};
+use crate::api_error::ApiResult;
+use crate::backend::KeySizes;
+
+/// The number of evenly spaced places on the ring that a sample is drawn from.
+const SAMPLE_PLACES: u64 = 250;
+/// The most that one attempt reads, as a multiple of the keys that it expects.
+const SURPLUS_MAX: u64 = 8;
+
+impl Cluster {
+    pub fn overview(&self) -> RingOverview {
+        let view = self.view();
+        let ring = &view.layout.placement().ring;
+        let plan = view
+            .change()
+            .map(|change| plan::describe(change, view.estimated_keys()));
+        RingOverview {
+            members: ring.nodes().map(|node| node.id.0).collect(),
+            virtual_nodes: ring.virtual_nodes(),
+            transfers: plan.unwrap_or_default().transfers,
+        }
+    }
+
+    /// Reads narrow ranges all around the ring, which together should hold `limit` keys.
+    pub(super) async fn sample_keys(&self, limit: u64) -> ApiResult<KeySizes> {
+        let mut stored = self.view().estimated_keys();
+        loop {
+            let tokens = sampled_tokens(limit, stored);
+            let found = self.key_sizes(&tokens, SURPLUS_MAX * limit).await?;
+            let count = found.len() as u64;
+            if stored <= limit || 2 * count >= limit {
+                // Drops any surplus evenly.
+                let kept = (0..)
+                    .zip(found)
+                    .filter(|(at, _)| at * limit % count < limit);
+                return Ok(kept.map(|(_, entry)| entry).collect());
+            }
+            // The estimate includes values that have expired.
+            stored /= 4;
+        }
+    }
+
+    async fn key_sizes(&self, tokens: &RangeSet, limit: u64) -> ApiResult<Vec<(Vec<u8>, u64)>> {
+        let mut scan = Scan::new(Vec::new(), Quorum::new(Some(1), None)?);
+        scan.limit = limit as usize;
+        let (mut sizes, mut has_more) = (Vec::new(), true);
+        while has_more {
+            let page = self.scan_page_within(&scan, tokens).await?;
+            has_more = scan.advance(&page);
+            for entry in page.entries {
+                let values = entry.objects.iter().map(|object| object.bytes.len());
+                let bytes = entry.key.len() + values.sum::<usize>();
+                sizes.push((entry.key, bytes as u64));
+            }
+        }
+        Ok(sizes)
+    }
+}
+
+/// Returns evenly spaced ranges that hold about `wanted` of the `stored` keys.
+fn sampled_tokens(wanted: u64, stored: u64) -> RangeSet {
+    if stored <= wanted {
+        return RangeSet::default().complement();
+    }
+    let places = wanted.min(SAMPLE_PLACES);
+    let spacing = u64::MAX / places;
+    let range = |place| TokenRange {
+        after: Token(place * spacing),
+        to: Token(place * spacing + (spacing / stored * wanted).max(1)),
+    };
+    (0..places).map(range).collect()
+}

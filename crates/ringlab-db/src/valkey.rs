@@ -1,0 +1,131 @@
+//! Valkey or Redis as a backend, single or clustered.
+//!
+//! With [`Config::backend`](crate::Config::backend) set, a database or server is a stateless gateway. A
+//! [`Survey`] reads a cluster's slots, keys and sizes for planning.
+
+mod endpoint;
+mod rejection;
+mod clock;
+mod replicas;
+mod topology;
+mod identity;
+mod pool;
+mod connections;
+mod read_probe;
+mod monitor;
+mod failure;
+mod routing;
+mod keys;
+mod read;
+mod digest;
+mod script;
+mod write;
+mod update;
+mod wait;
+mod stamp;
+mod scan;
+mod slot;
+mod sorted;
+mod listings;
+mod overview;
+mod write_probe;
+mod survey;
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use redis::{FromRedisValue, RedisError, Value};
+use tokio::time::sleep;
+
+use self::endpoint::Endpoint;
+use self::failure::api_error;
+use self::listings::Listings;
+use self::monitor::{Monitor, Probing};
+pub use self::survey::Survey;
+use self::topology::Topology;
+use crate::Error;
+use crate::api_error::ApiResult;
+use crate::backend::{KeyLimit, WriteLog, share_of};
+pub use crate::config::valkey::Options;
+
+const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
+/// How often a new connection checks where a single server's address leads.
+const REDIAL_INTERVAL: Duration = Duration::from_secs(4);
+/// Maximum number of requests that wait for copies on one shard, each on its own connection.
+const WAITS_MAX: usize = 32;
+const TOO_MANY_WAITS: &str = "too many writes are waiting for their copies; try again later";
+
+/// The [`Backend`](crate::backend::Backend) that keeps keys in Valkey.
+#[doc(hidden)]
+pub struct Gateway {
+    options: Options,
+    monitor: Monitor,
+    /// The writes that wait for copies: those of each shard, and those of each key.
+    waits: KeyLimit,
+    key_waits: KeyLimit,
+    listings: Listings,
+    /// The writes that went through this gateway.
+    write_log: WriteLog,
+    /// Whether the last attempt to run a script succeeded.
+    has_run_script: AtomicBool,
+    /// Whether the last attempt to run a script was refused, because Valkey runs none for the gateway.
+    lacks_scripts: AtomicBool,
+    /// Whether transactions were refused since the last refresh.
+    lacks_transactions: AtomicBool,
+}
+
+impl Gateway {
+    pub(crate) async fn connect(options: &Options) -> Result<Self, Error> {
+        let monitor = Monitor::connect(Endpoint::new(options)?, Probing::Reads).await?;
+        let (endpoint, topology) = (monitor.endpoint(), monitor.topology());
+        topology
+            .check_supports(options)
+            .map_err(|problem| endpoint.error(problem))?;
+        tracing::info!(address = %endpoint.seed, nodes = topology.nodes.len(), "using Valkey");
+        Ok(Self {
+            options: options.clone(),
+            monitor,
+            waits: KeyLimit::new("valkey_waits", WAITS_MAX, TOO_MANY_WAITS),
+            key_waits: KeyLimit::new("key_valkey_waits", share_of(WAITS_MAX), TOO_MANY_WAITS),
+            listings: Listings::default(),
+            write_log: WriteLog::new(),
+            has_run_script: AtomicBool::new(false),
+            lacks_scripts: AtomicBool::new(false),
+            lacks_transactions: AtomicBool::new(false),
+        })
+    }
+
+    pub(crate) fn topology(&self) -> Arc<Topology> {
+        self.monitor.topology()
+    }
+
+    /// Keeps the topology and the connections current. Never returns.
+    pub(crate) async fn supervise(&self) {
+        let refresh = async {
+            loop {
+                sleep(REFRESH_INTERVAL).await;
+                self.monitor.refresh().await;
+                self.listings.sweep();
+                self.lacks_transactions.store(false, Ordering::Relaxed);
+            }
+        };
+        let redial = async {
+            let (connections, seed) = (&self.monitor.connections, &self.monitor.endpoint().seed);
+            loop {
+                sleep(REDIAL_INTERVAL).await;
+                if !self.topology().clustered
+                    && let Err(error) = connections.follow(seed).await
+                {
+                    tracing::debug!(%error, "cannot open a new connection to Valkey");
+                }
+            }
+        };
+        tokio::join!(refresh, redial);
+    }
+}
+
+fn parse<T: FromRedisValue>(reply: Option<Value>) -> ApiResult<T> {
+    T::from_redis_value(reply.unwrap_or(Value::Nil))
+        .map_err(|error| api_error(RedisError::from(error)))
+}
