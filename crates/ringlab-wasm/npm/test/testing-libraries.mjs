@@ -9,7 +9,7 @@ import { mock } from 'node:test';
 import { createStorage } from 'unstorage';
 
 import { check } from './harness.mjs';
-import { home, tool } from './workspace.mjs';
+import { home, node, tool } from './workspace.mjs';
 
 export function testingWithLibraries(folder) {
   const require = createRequire(join(folder, 'main.cjs'));
@@ -43,6 +43,13 @@ export function testingWithLibraries(folder) {
       delete globalThis.FileReader;
     }
   });
+
+  cpSync(join(home, 'consumers/stand-ins.mjs'), join(folder, 'stand-ins.mjs'));
+  for (const name of ['locks without query', 'mocks that do nothing', 'the Blob of jsdom', 'what 0.6.0 needed']) {
+    check(`a saved store on fake-indexeddb, with ${name}`, async () => {
+      assert.equal(await node(folder, 'stand-ins.mjs', name, home), 'done');
+    });
+  }
 
   // This environment lacks some of Node's globals, and has a realm of its own.
   check('Jest with jsdom: each entry, and the simulation', async () => {

@@ -86,7 +86,7 @@ export class Database {
     await this.#retrying(() =>
       this.#transact('readonly', (_, metadata) => {
         this.#fence.check(metadata, (isOwner) => (isOwner ? (this.#confirmedAt = start) : this.#lose('taken')));
-        metadata.transaction.commit();
+        metadata.transaction.commit?.();
       }),
     ).catch(() => {});
   }
@@ -202,7 +202,7 @@ export class Database {
     return this.#transact('readwrite', (records, metadata) => {
       this.#fence.guard(metadata);
       apply(changes, records, metadata, this.lastClear);
-      records.transaction.commit();
+      records.transaction.commit?.();
     });
   }
 
@@ -236,7 +236,7 @@ export class Database {
    */
   #commit(metadata, mayClaim) {
     if (mayClaim && !this.#fence.isClaimed) this.#fence.claim(metadata);
-    else metadata.transaction.commit();
+    else metadata.transaction.commit?.();
   }
 
   /**

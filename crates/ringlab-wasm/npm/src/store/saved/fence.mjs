@@ -32,7 +32,7 @@ export class Fence {
    * @param {IDBObjectStore} metadata
    */
   claim(metadata) {
-    const id = (this.#proposedId ??= crypto.randomUUID());
+    const id = (this.#proposedId ??= crypto.getRandomValues(new Uint32Array(4)).join('-'));
     const [owner, seed, request] = ['owner', 'seed', 'lane'].map((key) => metadata.get(key));
     request.onsuccess = () => {
       if (seed.result && seed.result.owner === owner.result) this.seed = seed.result.value;
@@ -40,11 +40,11 @@ export class Fence {
       const previous = Number.isInteger(request.result) ? request.result : undefined;
       const lane = previous === undefined ? 0 : (previous + 1) % LANES;
       if (previous !== undefined) for (let slot = 0; slot < SLOTS; slot += 1) metadata.put(0, [previous, slot]);
-      metadata.delete(keysOf(lane));
+      emptyLane(metadata, lane);
       metadata.put(lane, 'lane');
       metadata.put(id, 'owner');
       metadata.transaction.addEventListener('complete', () => ([this.#id, this.#lane, this.#uses] = [id, lane, 0]));
-      metadata.transaction.commit();
+      metadata.transaction.commit?.();
     };
   }
 
@@ -74,12 +74,19 @@ export class Fence {
     const uses = (this.#uses += 1);
     metadata.add(0, [this.#lane, Math.min(uses, SLOTS) - 1]);
     if (uses < SLOTS) return;
-    metadata.delete(keysOf(this.#lane));
+    emptyLane(metadata, this.#lane);
     metadata.transaction.addEventListener('complete', () => {
       if (this.#uses === uses) this.#uses = 0;
     });
   }
 }
 
-/** @param {number} lane */
-const keysOf = (lane) => IDBKeyRange.bound([lane, 0], [lane, SLOTS]);
+/**
+ * @param {IDBObjectStore} metadata
+ * @param {number} lane
+ */
+function emptyLane(metadata, lane) {
+  // A test may define no global of IndexedDB but `indexedDB`.
+  if ('IDBKeyRange' in globalThis) metadata.delete(IDBKeyRange.bound([lane, 0], [lane, SLOTS]));
+  else for (let slot = 0; slot < SLOTS; slot += 1) metadata.delete([lane, slot]);
+}

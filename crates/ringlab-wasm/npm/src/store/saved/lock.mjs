@@ -90,13 +90,25 @@ export async function lock(name, purpose, { wait = false, signal }) {
 }
 
 /**
+ * Gives the locks that are held and awaited, or undefined if that is unknown. A test's stand-in may have only `request`.
+ * @returns {Promise<LockManagerSnapshot | undefined>}
+ */
+export async function queryLocks() {
+  try {
+    return await navigator.locks.query();
+  } catch {
+    return undefined;
+  }
+}
+
+/**
  * Asks the browser whether this page or worker still has both locks of an elected owner. If so, no other has been elected since.
  * @param {string} name
  */
 export async function holdsLocks(name) {
   // A page can learn its own client ID only from a lock that no other has.
   const marker = `ringlab-marker:${crypto.randomUUID()}`;
-  const { held = [] } = await navigator.locks.request(marker, () => navigator.locks.query());
+  const held = (await navigator.locks.request(marker, {}, queryLocks))?.held ?? [];
   const ownId = held.find((lock) => lock.name === marker)?.clientId;
   return [lockName(name), electionName(name)].every((id) =>
     held.some((lock) => lock.name === id && lock.clientId === ownId),
@@ -112,8 +124,8 @@ export async function holdsLocks(name) {
  */
 export async function requestLock(id, options, onStolen) {
   // Chromium checks a page's permission on its first use of locks, and misses an abort that comes during that check.
-  // A query gets the check done first. If the query fails, so does the request.
-  if (options.signal) await (firstQuery ??= navigator.locks.query().catch(() => {}));
+  // A query gets the check done first.
+  if (options.signal) await (firstQuery ??= queryLocks());
   return new Promise((resolve, reject) => {
     /** @type {((error: unknown) => void) | undefined} */
     let onFailure = reject;

@@ -25,23 +25,27 @@ export async function exceedsQuota(database, changes, { signal, onProgress }) {
     chromiumBytes += key.length + record.length / (record.length < CHROMIUM.compressedFrom ? 1 : CHROMIUM.ratioMax);
   }
   if (bytes < CHECKED_BYTES_MIN) return false;
-  const estimate = (await navigator.storage?.estimate?.().catch(() => {})) ?? {};
+  const estimate = (await storageEstimate().catch(() => {})) ?? {};
   const { quota = Infinity, usage = 0 } = estimate;
   // Only Chromium has this field. Its estimate can be a constant, which hides the quota from fingerprinting.
   if ('usageDetails' in estimate)
     return chromiumBytes > quota - usage || database.refusesBytes(Math.floor(chromiumBytes));
 
   // Other browsers can reuse space that counts as used.
-  if (bytes <= quota || !('CompressionStream' in globalThis)) return false;
+  if (bytes <= quota) return false;
   let deflated = 0;
   for (const part of partsOf(changes)) {
     signal.throwIfAborted();
     onProgress?.();
-    deflated += await deflatedBytes(part);
+    // Not every runtime can compress a stream.
+    deflated += await deflatedBytes(part).catch(() => 0);
     if (deflated * DEFLATE_MARGIN > quota) return true;
   }
   return false;
 }
+
+/** Rejects where the API is missing. */
+const storageEstimate = async () => navigator.storage.estimate();
 
 /** @param {Change[]} changes */
 async function deflatedBytes(changes) {

@@ -18,8 +18,11 @@ const CHARACTERS_PER_READ = 1 << 20;
 const CHARACTERS_AHEAD_MAX = 1 << 24;
 /** How many rows of a part are measured to estimate its size. */
 const SAMPLES = 8;
+/** The highest count that IndexedDB accepts. */
+const ALL_ROWS = 2 ** 32 - 1;
 
-const hasGetAllRecords = () => 'getAllRecords' in IDBObjectStore.prototype;
+// A test may define no global of IndexedDB but `indexedDB`.
+const hasGetAllRecords = () => 'getAllRecords' in (globalThis.IDBObjectStore?.prototype ?? {});
 
 export class RecordReader {
   #database;
@@ -36,7 +39,7 @@ export class RecordReader {
    */
   constructor(database) {
     this.#database = database;
-    this.#read(undefined, this.#limits.first);
+    this.#read(undefined, 'IDBKeyRange' in globalThis ? this.#limits.first : ALL_ROWS);
   }
 
   /** Gives the next part. The caller must await it before it asks for another. */

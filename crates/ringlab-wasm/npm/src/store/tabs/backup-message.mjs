@@ -12,7 +12,16 @@ const INLINE_LENGTH_MAX = 1 << 20;
 
 /** @param {Task} task */
 export const hasLongBackup = (task) =>
-  task.method === 'import' && !isFile(task.backup) && task.backup.length > INLINE_LENGTH_MAX;
+  task.method === 'import' && !isFile(task.backup) && task.backup.length > INLINE_LENGTH_MAX && canSendBlobs();
+
+/** A message cannot carry the `Blob` of jsdom. */
+function canSendBlobs() {
+  try {
+    return structuredClone(new Blob()) instanceof Blob;
+  } catch {
+    return false;
+  }
+}
 
 /**
  * @param {Task} task

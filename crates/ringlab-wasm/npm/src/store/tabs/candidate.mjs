@@ -1,6 +1,6 @@
 // Queues for the Web Lock that elects a store's owner, and runs an `Owner` while it has it.
 
-import { announceBusy, requestLock } from '../saved/lock.mjs';
+import { announceBusy, queryLocks, requestLock } from '../saved/lock.mjs';
 import { electionName } from './names.mjs';
 import { Owner } from './owner.mjs';
 
@@ -35,10 +35,9 @@ export class Candidate {
     this.#run(steals, { ...listener, onEnd }).catch(onEnd);
   }
 
-  /** Tells whether another page or worker is waiting for the lock. */
-  async hasRivals() {
-    const { pending = [] } = await navigator.locks.query();
-    return pending.some(({ name }) => name === electionName(this.#name));
+  /** Tells whether another page or worker may be waiting for the lock. */
+  async mayHaveRivals() {
+    return (await queryLocks())?.pending?.some(({ name }) => name === electionName(this.#name)) ?? true;
   }
 
   /** Lets the next owner start, because this page is about to stop running. The fence keeps that safe. */

@@ -192,7 +192,7 @@ export class Peer {
    * @param {Candidate} candidate
    */
   async #giveWay(candidate) {
-    if ((await candidate.hasRivals()) && candidate === this.#candidate && !isLoaded()) this.#standAgain(false);
+    if ((await candidate.mayHaveRivals()) && candidate === this.#candidate && !isLoaded()) this.#standAgain(false);
   }
 
   #withdraw() {
