@@ -56,7 +56,7 @@ const TESTING = { name: 'cluster', entry: 'testing', exported: 'testing.mjs', ty
 // Entries without wasm. Each has a source and declarations of its name in src/.
 const SCRIPTS = ['client', 'keyv', 'unstorage'];
 // Declarations that the modules' own import.
-const SHARED_TYPES = ['keyfile.d.ts', 'reports.d.ts'];
+const SHARED_TYPES = ['calls.d.ts', 'keyfile.d.ts', 'reports.d.ts'];
 
 // With the pinned wasm-bindgen before any other.
 const PATH = [join(root, 'target/tools/bin'), process.env.PATH].join(delimiter);

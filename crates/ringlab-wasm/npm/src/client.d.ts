@@ -1,16 +1,14 @@
 /// <reference lib="esnext.disposable" />
 
-/** 1 to 16,384 bytes. A string is encoded as UTF-8, and must not contain a lone surrogate. */
-export type Key = string | Uint8Array;
+import type { Bytes, Key } from './index.js';
+
+export type { Bytes, Key };
 
 /**
  * What can be stored: up to 1 MiB, including the content type. A string is encoded as UTF-8, and must not
  * contain a lone surrogate. An object or an array is stored as JSON.
  */
 export type Data = string | Uint8Array | object;
-
-/** `Uint8Array<ArrayBuffer>`, which web APIs require, in a form that TypeScript before 5.7 accepts too. */
-export type Bytes = ReturnType<Uint8Array['slice']>;
 
 /** A stored value. */
 export interface Value {

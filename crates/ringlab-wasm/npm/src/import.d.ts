@@ -3,6 +3,7 @@ import type { ParseOptions } from './plan.js';
 import { Placement as Algorithms } from './placement.js';
 
 export * from './placement.js';
+export type { ParseOptions };
 
 export type System = 'nginx' | 'haproxy' | 'twemproxy' | 'envoy' | 'redis' | 'valkey' | 'cassandra';
 

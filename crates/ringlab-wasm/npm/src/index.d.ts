@@ -49,14 +49,14 @@ export type WasmSource = string | URL | Response | ArrayBuffer | ArrayBufferView
 /**
  * Loads the wasm; everything else throws `NOT_READY` before. In Node, Deno, Bun, workerd and in the
  * `inline` entries it is there already, and this does nothing. Loads once, however often it is
- * called. Rejects with `LOAD_FAILED`, which says from where and why.
+ * called. Rejects with `LOAD_FAILED`, which says from where, why, and what to do.
  */
 export function init(source?: WasmSource | Promise<WasmSource>): Promise<void>;
 
-/** Text, taken as UTF-8, or bytes. */
+/** Text, taken as UTF-8, or bytes. A key of a store has 1 to 16,384 bytes, and no lone surrogate. */
 export type Key = string | Uint8Array;
 
-/** Bytes of their own: what asks for an `ArrayBuffer` takes them, too. */
+/** `Uint8Array<ArrayBuffer>`, which web APIs require, in a form that TypeScript before 5.7 accepts too. */
 export type Bytes = ReturnType<Uint8Array['slice']>;
 
 /**

@@ -1,5 +1,7 @@
 import type { AdapterOptions, Client } from './client.js';
 
+export type { AdapterOptions, Client };
+
 /**
  * A storage adapter for Keyv 5 and 6: `new Keyv({ store: new KeyvRinglab({ url }) })`. Give each Keyv an
  * adapter of its own, because Keyv keeps its namespace there. The default `prefix` is `keyv:`.

@@ -8,13 +8,10 @@ import type {
 import type { ServerSettings } from './cluster.js';
 import type { HashRing, NodeSpec } from './index.js';
 
+export * from './calls.js';
 export * from './index.js';
 export { ClientError } from './client.js';
-export type { ClientErrorCode, WatchEntriesOptions } from './client.js';
-export type {
-  CallOptions, Client, ClientOptions, Count, Data, DeleteOptions, Entry, IncrementOptions, ListOptions, ListedEntry, Page,
-  PutOptions, ServerSettings, Siblings, TouchOptions, Value, Version,
-};
+export type { ServerSettings };
 
 /** Combines two or more concurrent values. It may return one of them, but not a promise. */
 export type Merge<K extends Key = Key> = (siblings: Value[], key: K) => Data | Value;

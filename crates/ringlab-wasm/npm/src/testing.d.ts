@@ -1,9 +1,11 @@
 import type { Client, ClientOptions, Key } from './client.js';
 import type { Settings } from './cluster.js';
 
+export * from './calls.js';
 export { ClientError } from './client.js';
 export { RingError, init } from './index.js';
-export type { Client, ClientOptions };
+export type { RingErrorCode, WasmSource } from './index.js';
+export type { Settings };
 
 /**
  * - `delay`: late requests and responses, and slow or paused nodes.

@@ -2,6 +2,8 @@ import type { Driver } from 'unstorage';
 
 import type { AdapterOptions, Client } from './client.js';
 
+export type { AdapterOptions, Client };
+
 export type DriverOptions = AdapterOptions & {
   /** Seconds until an item expires, unless it is set with a `ttl` of its own. Default: never. */
   ttl?: number | undefined;

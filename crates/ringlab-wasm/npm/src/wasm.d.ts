@@ -1,5 +1,7 @@
 /** The name by which the entry is imported, such as `ringlab/store`. The build defines it. */
 declare const ENTRY: string;
+/** The relative path of that entry's module. */
+declare const WASM_FILE: string;
 
 // The generated bindings that type-checked scripts use. The build resolves `#wasm` to each module's glue.
 declare module '#wasm' {

@@ -17,6 +17,7 @@ import { expected, isExpected } from './expected.mjs';
 import { gitInstall } from './git.mjs';
 import { check, report } from './harness.mjs';
 import { hotReload } from './hot-reload.mjs';
+import { loadErrors } from './load-errors.mjs';
 import { react } from './react.mjs';
 import { reactive } from './reactive.mjs';
 import { savedFaults } from './saved-faults.mjs';
@@ -75,6 +76,26 @@ for (const [module, resolution] of [
   );
 }
 
+check("TypeScript: the entries that create clients export all of the client's types", () => {
+  const names = Array.from(
+    readFileSync(join(home, 'src/client.d.ts'), 'utf8').matchAll(/^export (?:type|interface) (\w+)/gm),
+    ([, name]) => (/^(Merge|(Get|Entries|Page)Options)$/.test(name) ? `Client${name}` : name),
+  ).filter((name) => !['ConnectOptions', 'AdapterOptions'].includes(name));
+  assert.ok(names.includes('BatchResult'));
+  // A module that re-exports two entries compiles only if their common names are the same types.
+  const files = {
+    'from-store.ts': `export type { ${names}, Key, Bytes } from 'ringlab/store';`,
+    'from-testing.ts': `export type { ${names}, Key, Bytes, Settings } from 'ringlab/testing';`,
+    'from-others.ts': `export type { ParseOptions } from 'ringlab/import'; export type { AdapterOptions, Client } from 'ringlab/keyv';`,
+    'with-store.ts': "export * from 'ringlab'; export * from 'ringlab/store'; export * from 'ringlab/testing';",
+    'with-client.ts': "export * from 'ringlab/client'; export * from 'ringlab/testing';",
+  };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(typescript, name), text);
+  const config = { extends: './tsconfig.json', compilerOptions: { module: 'nodenext' }, files: Object.keys(files) };
+  writeFileSync(join(typescript, 'exports.json'), JSON.stringify(config));
+  return tool(typescript, 'typescript/bin/tsc', '--project', 'exports.json');
+});
+
 const vite = await install('vite', 'consumers/vite');
 check('Vite, opened in Chromium', async () => {
   await tool(vite, 'vite/bin/vite.js', 'build', '--target', 'es2022', '--logLevel', 'warn');
@@ -119,6 +140,8 @@ check('a plain page, and what a failed load says', async () => {
     assert.equal(loaded.filter((name) => name === once).length, 1, `${once} of ${loaded}`);
   }
 });
+
+loadErrors(page);
 
 const savedPage = await install('saved', 'consumers/client', 'consumers/saved');
 saved(savedPage);

@@ -2,6 +2,7 @@
 
 import { connect, type Client } from 'ringlab/client';
 import { ClientError, HashRing, Store, type Entry, type KeyMove, type PutOptions } from 'ringlab/store';
+import type { BatchOperation, BatchResult, Change, ClientGetOptions, GetOptions, StoreClient } from 'ringlab/store';
 import { simulate } from 'ringlab/testing';
 
 export async function copy(client: Client, options: PutOptions): Promise<KeyMove[]> {
@@ -18,6 +19,13 @@ export async function copy(client: Client, options: PutOptions): Promise<KeyMove
     if (error instanceof ClientError) console.log(error.code, entry?.etag, ring.size, visits, store.lastRoute?.coordinator);
   }
   return store.add('c', { limit: 10 }).moves;
+}
+
+export async function wrapped(db: StoreClient, change: Change, operations: BatchOperation[]): Promise<BatchResult[]> {
+  const options: ClientGetOptions = { merge: async ([first]) => first ?? '' };
+  const synchronous: GetOptions = { merge: ([first]) => first ?? '' };
+  await db.update('cart', change, synchronous);
+  return db.batch(operations, options);
 }
 
 export async function stringKeys(): Promise<string[]> {

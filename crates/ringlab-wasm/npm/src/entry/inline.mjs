@@ -4,10 +4,16 @@ import '#embedded';
 
 import { ignoreFailure, startSync } from '../instance.mjs';
 import { embeddedBytes } from './embedded.mjs';
+import { engineError, loadError } from './failure.mjs';
 
 export * from '#package';
 
-startSync(new WebAssembly.Module(embeddedBytes(EMBEDDED_KEY)));
+try {
+  const bytes = embeddedBytes(EMBEDDED_KEY);
+  startSync(new WebAssembly.Module(bytes));
+} catch (cause) {
+  throw loadError(`the copy that '${ENTRY}' embeds`, engineError(cause));
+}
 
 // There is nothing to wait for; here, so that the same code runs with every entry.
 export async function init(source) {
