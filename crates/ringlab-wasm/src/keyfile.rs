@@ -2,12 +2,12 @@
 
 use js_sys::{Array, Object};
 use ringlab_sim::dataset::keyfile;
-use ringlab_sim::dataset::loading;
+use ringlab_sim::dataset::loading::{self, ImportError};
 use ringlab_sim::dataset::reader::{ReadError, Report};
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
 
-use crate::errors::error;
+use crate::errors::{USE_A_SAMPLE, error, limit_error};
 use crate::keyspace::Keyspace;
 use crate::objects::{parse_options, to_js};
 
@@ -86,5 +86,10 @@ pub(crate) fn report_to_js(report: &Report) -> Result<JsValue, JsValue> {
 }
 
 pub(crate) fn read_error(cause: ReadError) -> JsValue {
-    error("BAD_FILE", &cause.to_string())
+    match cause {
+        ReadError::Import(ImportError::TooLarge { .. } | ImportError::Full { .. }) => {
+            limit_error("BAD_FILE", &cause, USE_A_SAMPLE)
+        }
+        _ => error("BAD_FILE", &cause.to_string()),
+    }
 }

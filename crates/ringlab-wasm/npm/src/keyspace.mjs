@@ -255,7 +255,7 @@ async function* linesOf(stream) {
     rest = lines.pop();
     for (const line of lines) if (line !== '') yield line;
     // With the first half of its end.
-    if (rest.length > KEY_MAX + 1) throw new RingError('BAD_KEY', `a line has more than ${KEY_MAX} characters`);
+    if (rest.length > KEY_MAX + 1) throw new RingError('BAD_KEY', `a line has more than ${KEY_MAX} characters; put each key on a line of its own, and shorten longer keys`);
   }
   rest += decoded();
   for (const line of rest.split(lineEnd ?? '\r')) if (line !== '') yield line;

@@ -4,7 +4,7 @@ use ringlab_sim::engine::protocol::{CommandError, SpecError};
 use ringlab_sim::spec::{NODE_POINTS, VIRTUAL_NODES};
 use wasm_bindgen::JsValue;
 
-use crate::errors::{error, key_error, ring_error};
+use crate::errors::{error, key_error, limit_error, ring_error};
 
 pub(super) fn setting(cause: &impl std::error::Error) -> JsValue {
     error("BAD_SETTING", &cause.to_string())
@@ -23,7 +23,9 @@ pub(super) fn to_error(cause: &CommandError) -> JsValue {
             _ => "BAD_OPTION",
         },
         CommandError::Situation(_) | CommandError::OtherKeys => "BAD_OPTION",
-        CommandError::ValueTooLong { .. } => "BAD_VALUE",
+        CommandError::ValueTooLong { .. } => {
+            return limit_error("BAD_VALUE", cause, "split it across several keys");
+        }
         CommandError::NoSuchNode(_) => "UNKNOWN_NODE",
         CommandError::TooManyWaiting | CommandError::TooManyWrites => "FULL",
         CommandError::LastNode(_)

@@ -153,7 +153,9 @@ export function keyBytes(name, key) {
   const bytes = toBytes(`the ${name}`, key);
   if (name === 'key' && bytes.length === 0) throw new ClientError('invalid_argument', 'the key must not be empty');
   if (bytes.length > KEY_BYTES_MAX) {
-    throw new ClientError('key_too_long', `the ${name} has ${bytes.length} bytes; the limit is ${KEY_BYTES_MAX}`);
+    const remedy = name === 'key' ? 'use a shorter key, such as a hash of this one' : 'shorten it';
+    const message = `the ${name} has ${bytes.length} bytes; the limit is ${KEY_BYTES_MAX}, so ${remedy}`;
+    throw new ClientError('key_too_long', message);
   }
   return bytes;
 }
@@ -203,7 +205,11 @@ export function putOperation(key, data, options, mayBorrow) {
   const { value, contentType } = encodeData('the value', data, mayBorrow);
   // The server would close the connection during the upload, which leaves the outcome unknown.
   if (value.length > VALUE_BYTES_MAX) {
-    throw new ClientError('too_large', `the value has ${value.length} bytes; the limit is ${VALUE_BYTES_MAX}`);
+    const limit = `the limit is ${VALUE_BYTES_MAX} (1 MiB) with its content type`;
+    throw new ClientError(
+      'too_large',
+      `the value has ${value.length} bytes; ${limit}, so split it across several keys`,
+    );
   }
   // Spreading the object instead takes V8 as long as a whole put in `ringlab/store`.
   const { key: bytes, context, ifMatch, ifAbsent } = deleteOperation(key, options);
