@@ -77,7 +77,7 @@ function ownership(test) {
     ]);
   });
 
-  test('writes on pagehide are saved, even behind a running transaction', async (tab) => {
+  test('writes on pagehide start to commit without a further task, even behind a running transaction', async (tab) => {
     await tab.evaluate(async () => {
       addEventListener('pagehide', () => store.put('a', 'x'), true);
       window.store = await Store.open('shop');

@@ -183,7 +183,7 @@ function takeovers(test) {
     assert.deepEqual(await other.evaluate(() => pending), [2, 2]);
   });
 
-  test('a write on pagehide is saved, from the owner and from another tab', async (owner, openTab) => {
+  test('a write on pagehide goes to IndexedDB or to the owner without a further task', async (owner, openTab) => {
     const other = await openTab();
     for (const tab of [owner, other]) await connect(tab);
     for (const [index, tab] of [other, owner].entries()) {
