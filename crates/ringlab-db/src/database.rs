@@ -52,7 +52,7 @@ use crate::{Config, Error};
 /// The store works on threads of its own, so any executor can await these methods, with or without
 /// Tokio. A future that is dropped, or no longer polled, holds up no other call and no `close`. A get whose
 /// replicas are idle, and have the same record in memory, is answered on the caller's thread instead. It
-/// never waits for a lock or reads the disk there.
+/// takes only read locks there, and never waits for a node or reads the disk.
 ///
 /// A write to a data directory returns once W nodes have synced it. Dropping a future or every handle
 /// loses no such write. A write whose future is dropped earlier may or may not be stored.

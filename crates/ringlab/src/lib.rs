@@ -28,7 +28,7 @@
 //! | [`Cluster`], [`ClusterBuilder`] | store values, and add, remove or crash nodes |
 //! | [`kv::WriteOptions`], [`kv::Versions`], [`kv::Error`] | expiry, conditions, siblings and failures |
 //! | [`HashRing`], [`Node`] | only map keys to named nodes, with weights and zones |
-//! | `Database`, in the crate `ringlab-server` | keep the values on disk |
+//! | `Database`, in the crate `ringlab-db` | keep the values on disk |
 //!
 //! [`Cluster`] is a whole store on the calling thread:
 //!

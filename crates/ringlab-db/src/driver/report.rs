@@ -54,7 +54,8 @@ pub(crate) struct Report {
     pub(crate) extended: ExtendedDetails,
     /// See [`Node::largest_record_bytes`]. Only a local node has it.
     pub(crate) largest_record_bytes: u64,
-    /// Whether a settled layout has included the node since it started. Only a local node has it.
+    /// Whether the node has been a member of a settled layout at any time since it started. Always
+    /// false for a node of another process.
     pub(crate) was_member: bool,
     /// The time by which values expire, as of `published`. Only a local node has it.
     pub(super) expiry_clock: Option<u64>,

@@ -91,7 +91,8 @@ fn a_process_that_joined_after_the_snapshot_is_refused_until_it_is_empty() {
     assert_eq!(cluster[4].contents(), old);
 }
 
-/// A restored process that lists no peer trusts its own copy, and accepts any node.
+/// `cluster.json` must list the peers, because a restored process that lists none trusts its own copy,
+/// and accepts any node.
 #[test]
 #[ignore = "slow"]
 fn a_snapshot_from_just_after_a_join_lists_the_new_member() {
