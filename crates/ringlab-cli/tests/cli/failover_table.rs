@@ -100,7 +100,7 @@ fn compare(layout: Layout) {
             println!("{cell}");
             builds.iter().for_each(|runs| println!("  {runs}"));
             let (ours, released) = builds.split_last().unwrap();
-            let worse = released.iter().flat_map(|theirs| ours.worse_than(theirs));
+            let worse = ours.regressions(released).into_iter();
             regressions.extend(worse.map(|finding| format!("{cell}: {finding}")));
         }
     }

@@ -29,44 +29,73 @@ pub(super) struct Runs {
 struct Column {
     name: &'static str,
     counts: Vec<u32>,
+    /// Whether the column counts wrong results, rather than requests that failed and said so.
+    is_wrong_result: bool,
 }
 
 impl Runs {
     pub(super) fn new(program: &Path, runs: Vec<Counts>) -> Self {
-        let column = |name, count: fn(&Counts) -> u32| Column {
+        let failures = |name, count: fn(&Counts) -> u32| Column {
             name,
             counts: runs.iter().map(count).collect(),
+            is_wrong_result: false,
+        };
+        let wrong_results = |name, count| Column {
+            is_wrong_result: true,
+            ..failures(name, count)
         };
         Self {
             build: program.file_name().unwrap().display().to_string(),
             columns: [
-                column("failed writes", |run| run.failed_writes),
-                column("on other shards", |run| run.failed_elsewhere),
-                column("lost writes", |run| run.lost_writes),
-                column("stale reads", |run| run.stale_reads),
-                column("failed reads", |run| run.failed_reads),
+                failures("failed writes", |run| run.failed_writes),
+                failures("on other shards", |run| run.failed_elsewhere),
+                wrong_results("lost writes", |run| run.lost_writes),
+                wrong_results("stale reads", |run| run.stale_reads),
+                failures("failed reads", |run| run.failed_reads),
             ],
         }
     }
 
-    /// Describes each count whose mean exceeds that of `release` by more than both builds' spread.
-    pub(super) fn worse_than(&self, release: &Self) -> Vec<String> {
-        let pairs = self.columns.iter().zip(&release.columns);
-        let worse = pairs.filter(|(ours, theirs)| {
-            ours.mean() - theirs.mean() > CHANCE_MAX.max(ours.spread() + theirs.spread())
-        });
-        let describe = |(ours, theirs)| format!("{ours}, but {} has {theirs}", release.build);
-        worse.map(describe).collect()
+    /// Describes each count in which this build is worse than the `releases`.
+    pub(super) fn regressions(&self, releases: &[Self]) -> Vec<String> {
+        let mut findings = Vec::new();
+        for (index, ours) in self.columns.iter().enumerate() {
+            let is_flawless = |release: &Self| release.columns[index].max() == 0;
+            // A fault that can lose writes may spare one release in all of its few runs.
+            let allows_none = ours.is_wrong_result && releases.iter().all(is_flawless);
+            for release in releases {
+                let theirs = &release.columns[index];
+                if ours.exceeds(theirs) || (allows_none && ours.max() > 0) {
+                    findings.push(format!("{ours}, but {} has {theirs}", release.build));
+                }
+            }
+        }
+        findings
     }
 }
 
 impl Column {
+    /// Returns whether the mean exceeds that of `other` by more than chance explains.
+    fn exceeds(&self, other: &Self) -> bool {
+        // An intermittent loss has a wide spread, which must not excuse it.
+        let own_spread = if self.is_wrong_result {
+            self.spread().min(other.spread())
+        } else {
+            self.spread()
+        };
+        self.mean() - other.mean() > CHANCE_MAX.max(own_spread + other.spread())
+    }
+
+    fn max(&self) -> u32 {
+        *self.counts.iter().max().unwrap()
+    }
+
     fn mean(&self) -> f64 {
         f64::from(self.counts.iter().sum::<u32>()) / self.counts.len() as f64
     }
 
     fn spread(&self) -> f64 {
-        f64::from(self.counts.iter().max().unwrap() - self.counts.iter().min().unwrap())
+        f64::from(self.max() - self.counts.iter().min().unwrap())
     }
 }
 
@@ -83,18 +112,39 @@ impl fmt::Display for Column {
     }
 }
 
-#[test]
-fn only_a_difference_beyond_the_spread_is_worse() {
-    let runs = |lost: [u32; 3]| {
-        let counts = lost.map(|lost_writes| Counts {
-            lost_writes,
-            ..Counts::default()
-        });
-        Runs::new(Path::new("ringlab"), counts.to_vec())
+/// Returns whether runs with the counts `ours` are a regression, in the column that `set` writes.
+fn is_regression(set: fn(&mut Counts, u32), ours: [u32; 3], releases: &[[u32; 3]]) -> bool {
+    let runs = |values: &[u32; 3]| {
+        let mut runs = vec![Counts::default(); 3];
+        for (run, &value) in runs.iter_mut().zip(values) {
+            set(run, value);
+        }
+        Runs::new(Path::new("ringlab"), runs)
     };
-    let is_worse = |ours, theirs| !runs(ours).worse_than(&runs(theirs)).is_empty();
+    let releases = Vec::from_iter(releases.iter().map(runs));
+    !runs(&ours).regressions(&releases).is_empty()
+}
+
+#[test]
+fn failed_requests_are_a_regression_only_beyond_the_spread() {
+    let is_worse = |ours, theirs| is_regression(|run, n| run.failed_writes = n, ours, &[theirs]);
     assert!(is_worse([8, 8, 9], [0, 0, 1]));
     assert!(!is_worse([0, 0, 1], [8, 8, 9]));
     assert!(!is_worse([20, 24, 28], [14, 18, 22]));
     assert!(!is_worse([1, 1, 1], [0, 0, 0]));
+}
+
+#[test]
+fn an_intermittent_loss_or_stale_read_is_a_regression() {
+    let setters: [fn(&mut Counts, u32); 2] =
+        [|run, n| run.lost_writes = n, |run, n| run.stale_reads = n];
+    for set in setters {
+        let none = [0, 0, 0];
+        assert!(is_regression(set, [1000, 1000, 0], &[none, none]));
+        assert!(is_regression(set, [0, 1, 0], &[none, none]));
+        assert!(is_regression(set, [1000, 1000, 0], &[[0, 1, 0], [2, 0, 1]]));
+        assert!(!is_regression(set, none, &[none, none]));
+        assert!(!is_regression(set, [0, 1, 0], &[none, [0, 0, 1]]));
+        assert!(!is_regression(set, [20, 24, 28], &[[14, 18, 22]]));
+    }
 }
