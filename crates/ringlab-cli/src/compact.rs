@@ -8,7 +8,6 @@ use indicatif::HumanBytes;
 use ringlab_client::http::{Client, Method};
 use ringlab_client::{NodeStatus, Status};
 use serde::Deserialize;
-use serde_json::Value;
 
 use crate::output::{Output, node_list, style, table};
 use crate::{ClientCommand, status};
@@ -25,14 +24,16 @@ pub(crate) struct Compact {
 
 impl ClientCommand for Compact {
     fn run(self, client: &Client, output: Output) -> Result<()> {
-        let mut document: Value = client
+        client
             .request(Method::POST, "/v1/admin/compact")
             .query("node", self.node)
             .query("wait", Some(0))
-            .fetch()?;
+            .send()?;
         let spinner = output.progress();
         spinner.set_style(style("{spinner} compacting {msg}, {elapsed}"));
         loop {
+            // The answer to the request is a status too, but it lacks some fields.
+            let document = status::fetch(client)?;
             let mut nodes = Status::deserialize(&document)?.nodes;
             nodes.retain(|node| self.node.is_none_or(|id| id == node.id));
             let running = nodes.iter().filter(|node| node.compacting);
@@ -43,7 +44,6 @@ impl ClientCommand for Compact {
             }
             spinner.set_message(node_list(&running));
             thread::sleep(status::POLL_INTERVAL);
-            document = status::fetch(client)?;
         }
     }
 }

@@ -9,7 +9,6 @@ use clap::Args;
 use ringlab_client::http::{Client, Method};
 use ringlab_client::{ApiError, NodeCondition, NodeStatus, Status};
 use serde::Deserialize;
-use serde_json::Value;
 
 use crate::ClientCommand;
 use crate::output::{Output, node_list, style, table};
@@ -27,15 +26,14 @@ pub(crate) struct Repair {
 
 impl ClientCommand for Repair {
     fn run(self, client: &Client, output: Output) -> Result<()> {
-        let mut document: Value = client
+        let started: Status = client
             .request(Method::POST, "/v1/admin/repair")
             .query("node", self.node)
             .query("wait", Some(0))
             .fetch()?;
-        let mut status = Status::deserialize(&document)?;
         // A node may start another repair at any time, so remember which one to wait for.
         let requested: BTreeMap<_, _> = self
-            .chosen(&status)
+            .chosen(&started)
             .filter(|node| node.state != NodeCondition::Down)
             .filter_map(|node| Some((node.id, node.repair.as_ref()?.requested_at_ms)))
             .collect();
@@ -43,6 +41,9 @@ impl ClientCommand for Repair {
         bar.set_style(style("{bar:24} {pos}/{len} replica comparisons, {elapsed}"));
         let mut last_unblocked = Instant::now();
         loop {
+            // The answer to the request is a status too, but it lacks some fields.
+            let document = status::fetch(client)?;
+            let status = Status::deserialize(&document)?;
             let progress = Progress::of(&status, &requested);
             if self.no_wait || progress.involved.is_empty() {
                 drop(bar);
@@ -68,8 +69,6 @@ impl ClientCommand for Repair {
                 Some(_) => {}
             }
             thread::sleep(POLL_INTERVAL);
-            document = status::fetch(client)?;
-            status = Status::deserialize(&document)?;
         }
     }
 }

@@ -270,3 +270,17 @@ fn membership_and_settings_survive_a_restart() {
     assert_eq!(server.ok(&["settings"]), settings);
     assert_eq!(server.contents(), expected);
 }
+
+#[test]
+fn commands_that_print_the_status_give_all_of_its_fields_however_soon_they_end() {
+    let server = Server::start(&[]);
+    let fields = |args: &[&str]| {
+        let document = server.json(args);
+        Vec::from_iter(document.as_object().unwrap().keys().cloned())
+    };
+    let expected = fields(&["status"]);
+    for command in ["compact", "repair"] {
+        assert_eq!(fields(&[command]), expected, "{command}");
+        assert_eq!(fields(&[command, "--no-wait"]), expected, "{command}");
+    }
+}
