@@ -7,6 +7,7 @@ mod endpoint;
 mod rejection;
 mod clock;
 mod replicas;
+mod addressing;
 mod topology;
 mod identity;
 mod pool;

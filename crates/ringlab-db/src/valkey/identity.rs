@@ -38,6 +38,18 @@ impl Identity {
         }
     }
 
+    pub(super) fn run_id(&self) -> &str {
+        &self.run_id
+    }
+
+    pub(super) const fn is_primary(&self) -> bool {
+        self.is_primary
+    }
+
+    pub(super) const fn is_clustered(&self) -> bool {
+        self.is_clustered
+    }
+
     pub(super) fn is_same_server(&self, other: &Self) -> bool {
         self.run_id == other.run_id
     }

@@ -1,16 +1,18 @@
 //! Discovers the topology.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use futures_util::future::join_all;
-use redis::{InfoDict, RedisResult, cmd};
+use redis::{InfoDict, RedisResult, Value, cmd};
 use tokio::sync::watch;
 
+use super::addressing::{Addressing, EndpointType};
 use super::clock::Clock;
 use super::connections::Connections;
 use super::endpoint::{Address, Endpoint};
-use super::read_probe::probe_reads;
+use super::pool::lock;
+use super::read_probe::{KEY_PREFIX, probe_reads};
 use super::rejection::AT_MAXCLIENTS;
 use super::replicas::is_replica;
 use super::topology::{Node, Topology};
@@ -19,6 +21,8 @@ use crate::Error;
 pub(super) struct Monitor {
     pub(super) connections: Connections,
     probing: Probing,
+    /// What the cluster's latest redirect of a probe has shown.
+    endpoint_type: Mutex<Option<EndpointType>>,
     latest: watch::Sender<Arc<Topology>>,
 }
 
@@ -38,6 +42,7 @@ impl Monitor {
         let monitor = Self {
             connections: Connections::new(endpoint),
             probing,
+            endpoint_type: Mutex::default(),
             latest: watch::Sender::new(Arc::new(Topology::new(String::new(), Vec::new()))),
         };
         let (seed, mut answers) = (&monitor.endpoint().seed, Answers::new());
@@ -46,7 +51,8 @@ impl Monitor {
             if problem == AT_MAXCLIENTS {
                 return monitor.endpoint().error(problem);
             }
-            let remedy = "check the address, the credentials and whether it expects TLS";
+            let remedy = "check the address, the credentials and whether it expects TLS, and that any \
+                          proxy passes TCP through, which twemproxy does not";
             monitor.endpoint().error(format!("{problem}; {remedy}"))
         })?;
         monitor.publish(topology, &answers).await;
@@ -84,7 +90,10 @@ impl Monitor {
             .collect();
         // Asking all at once makes any number of silent nodes cost one timeout.
         let mut answers = Answers::new();
-        self.ask(&sources, &mut answers).await;
+        let down = nodes.iter().filter(|node| !node.is_up() && !known.ready);
+        let alternatives = down.flat_map(|node| &node.candidates);
+        self.ask(sources.iter().chain(alternatives), &mut answers)
+            .await;
         let mut from_minority = None;
         for source in &sources {
             let problem = match self.discover(source, &mut answers).await {
@@ -108,19 +117,19 @@ impl Monitor {
         self.publish(topology, &answers).await
     }
 
-    /// Returns the slots that `node` is sending away, each with the id of its target. Only the
-    /// nodes involved know of a migration.
-    pub(super) async fn migrations(&self, node: &Node) -> RedisResult<Vec<(u16, String)>> {
+    /// Returns the slots that the node at `address` is sending away, each with the id of its target.
+    /// Only the nodes involved know of a migration.
+    pub(super) async fn migrations(&self, address: &Address) -> RedisResult<Vec<(u16, String)>> {
         let parse = |field: &str| {
             let (slot, target) = field.trim_matches(['[', ']']).split_once("->-")?;
             Some((slot.parse().ok()?, target.to_owned()))
         };
-        let description = self.describe(&node.address).await?;
+        let description = self.describe(address).await?;
         Ok(description.split_whitespace().filter_map(parse).collect())
     }
 
     async fn discover(&self, source: &Address, answers: &mut Answers) -> Result<Topology, String> {
-        self.ask(std::slice::from_ref(source), answers).await;
+        self.ask([source], answers).await;
         let (_, info) = answers[source].as_ref()?;
         let is_clustered = info.get("cluster_enabled") == Some(1);
         let (description, mut nodes) = if is_clustered {
@@ -128,16 +137,14 @@ impl Monitor {
                 .describe(source)
                 .await
                 .map_err(|error| error.to_string())?;
-            let parse = |line| Node::parse(line, self.endpoint().uses_tls());
-            let nodes = description.lines().filter_map(parse).collect();
+            let mut nodes: Vec<_> = description.lines().filter_map(Node::parse).collect();
+            self.list_candidates(source, &mut nodes).await;
             (description, nodes)
         } else {
             (String::new(), vec![Node::standalone(source.clone())])
         };
-        let running: Vec<_> = nodes.iter_mut().filter(|node| node.is_up()).collect();
-        let addresses: Vec<_> = running.iter().map(|node| node.address.clone()).collect();
-        self.ask(&addresses, answers).await;
-        for node in running {
+        self.choose_addresses(&mut nodes, answers).await;
+        for node in nodes.iter_mut().filter(|node| node.is_up()) {
             match &answers[&node.address] {
                 Ok((clock, info)) => {
                     node.clock = *clock;
@@ -149,9 +156,73 @@ impl Monitor {
         Ok(Topology::new(description, nodes))
     }
 
+    /// Lists the addresses at which each of the `nodes` that `source` has described may be reached.
+    async fn list_candidates(&self, source: &Address, nodes: &mut [Node]) {
+        // An outage may have come with another setting.
+        let is_current = lock(&self.endpoint_type).is_some() && self.topology().ready;
+        if !is_current && let Some(found) = self.probe_endpoint_type(source, nodes).await {
+            *lock(&self.endpoint_type) = Some(found);
+        }
+        let addressing = Addressing {
+            preferred: *lock(&self.endpoint_type),
+            uses_tls: self.endpoint().uses_tls(),
+            source,
+            seed: &self.endpoint().seed,
+        };
+        for index in 0..nodes.len() {
+            nodes[index].candidates = addressing.candidates(&nodes[index], nodes);
+        }
+    }
+
+    /// Asks `source` for a key of another primary, and reads the redirect.
+    async fn probe_endpoint_type(&self, source: &Address, nodes: &[Node]) -> Option<EndpointType> {
+        let is_other_primary = |node: &&Node| !node.is_source && !node.slots.is_empty();
+        let key = nodes.iter().find(is_other_primary)?.find_key(KEY_PREFIX)?;
+        // A gateway and a survey are granted different commands.
+        let command = match self.probing {
+            Probing::Reads => cmd("GETRANGE").arg((key, 0, 0)).clone(),
+            Probing::Off => cmd("MEMORY").arg(("USAGE", key)).clone(),
+        };
+        let reply = self.connections.query::<Value>(source, &command).await;
+        EndpointType::of_redirect(reply.err()?.redirect_node()?.0, nodes)
+    }
+
+    /// Gives each node its address, and adds the answers there of those that the cluster has not flagged.
+    /// A node keeps an address for as long as it is up there.
+    async fn choose_addresses(&self, nodes: &mut [Node], answers: &mut Answers) {
+        let known = self.topology();
+        let (mut addresses, mut undecided) = (Vec::new(), Vec::new());
+        for node in nodes {
+            let before = known.node(&node.id);
+            let before = before.filter(|before| node.candidates.contains(&before.address));
+            node.address = before.map_or(&node.candidates[0], |it| &it.address).clone();
+            if !node.is_up() {
+                continue;
+            }
+            addresses.push(node.address.clone());
+            match before {
+                Some(before) if before.is_up() => continue,
+                // It is probably still down, and asking in turn would cost a timeout for each address.
+                Some(_) => addresses.extend_from_slice(&node.candidates),
+                None => {}
+            }
+            undecided.push(node);
+        }
+        self.ask(&addresses, answers).await;
+        let unreached = undecided.iter().filter(|it| answers[&it.address].is_err());
+        let alternatives: Vec<_> = unreached.flat_map(|node| &node.candidates).collect();
+        self.ask(alternatives, answers).await;
+        for node in undecided {
+            let has_answered = |address: &&Address| matches!(answers.get(address), Some(Ok(_)));
+            if let Some(address) = node.candidates.iter().find(has_answered) {
+                node.address = address.clone();
+            }
+        }
+    }
+
     /// Adds the answers of those nodes that have not been asked yet.
-    async fn ask(&self, addresses: &[Address], answers: &mut Answers) {
-        let mut addresses: BTreeSet<_> = addresses.iter().cloned().collect();
+    async fn ask(&self, addresses: impl IntoIterator<Item = &Address>, answers: &mut Answers) {
+        let mut addresses: BTreeSet<_> = addresses.into_iter().cloned().collect();
         addresses.retain(|address| !answers.contains_key(address));
         let ask = |address: Address| async move {
             let info = self.connections.query(&address, &cmd("INFO")).await;
@@ -174,18 +245,19 @@ impl Monitor {
     }
 
     async fn publish(&self, mut topology: Topology, answers: &Answers) -> Arc<Topology> {
+        let info_of = |node: &Node| Some(&answers.get(&node.address)?.as_ref().ok()?.1);
         if self.probing == Probing::Reads {
-            let is_primary = |node: &Node| {
-                let answer = answers.get(&node.address);
-                matches!(answer, Some(Ok((_, info))) if !is_replica(info))
-            };
+            let is_primary = |node: &Node| info_of(node).is_some_and(|info| !is_replica(info));
             probe_reads(&self.connections, &mut topology, is_primary).await;
         }
         let listed: BTreeSet<_> = topology.nodes.iter().map(|node| &node.address).collect();
         self.connections.retain(|address| listed.contains(address));
-        // A single server that has become a replica is dialled again, in case its address has moved.
-        if !topology.clustered && !topology.ready {
-            self.connections.discard(&self.endpoint().seed);
+        // A primary that has become a replica is dialled again, in case its address has moved.
+        for node in topology.primaries() {
+            let is_demoted = info_of(node).is_some_and(is_replica);
+            if is_demoted || !(topology.clustered || topology.ready) {
+                self.connections.discard(&node.address);
+            }
         }
         topology.continue_from(&self.topology());
         let topology = Arc::new(topology);

@@ -26,8 +26,9 @@ impl Gateway {
 
     async fn migrations_from(&self, node: &Node) -> Vec<Migration> {
         // The status reports a node that does not answer.
-        let slots = self.monitor.migrations(node).await.unwrap_or_default();
+        let slots = self.monitor.migrations(&node.address).await;
         slots
+            .unwrap_or_default()
             .into_iter()
             .map(|(slot, to)| Migration {
                 slot,

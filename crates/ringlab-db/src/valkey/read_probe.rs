@@ -10,7 +10,7 @@ use redis::{RedisError, Value, pipe};
 use super::connections::Connections;
 use super::topology::{Node, Reads, Topology};
 
-const KEY_PREFIX: &str = "ringlab-probe-";
+pub(super) const KEY_PREFIX: &str = "ringlab-probe-";
 
 /// Records whether each node that has slots serves reads. `is_primary` tells whether the node has just
 /// described itself as a primary. A demoted one may serve reads too, but they can be stale.
@@ -48,6 +48,10 @@ async fn probe(connections: &Connections, topology: &Topology, node: &Node) -> R
         .await
     {
         Ok(_) => Reads::Served,
+        Err(error) if topology.is_replaced(&node.address, &error) => {
+            connections.discard(&node.address);
+            Reads::Refused(format!("it redirects to its own address ({error})"))
+        }
         // A request follows a redirect, and a key of another type has been read.
         Err(error) if matches!(error.code(), Some("MOVED" | "ASK" | "WRONGTYPE")) => Reads::Served,
         Err(error) if !is_forbidden_key(&error) => {

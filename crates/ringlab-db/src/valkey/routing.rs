@@ -122,12 +122,8 @@ impl<'a> Request<'a> {
             {
                 return Err(failure);
             }
-            if redirects < REDIRECTS_MAX
-                && let Some((target, _)) = failure.error.redirect_node()
-            {
-                let address = self.gateway.topology().resolve(target, &address);
-                let is_ask = failure.has_code("ASK");
-                redirect = address.map(|address| Redirect { address, is_ask });
+            if redirects < REDIRECTS_MAX {
+                redirect = Box::pin(self.read_redirect(&failure, &address)).await;
             }
             redirects += 1;
             if redirect.is_none() {
@@ -135,6 +131,30 @@ impl<'a> Request<'a> {
                 sleep(RETRY_PAUSE).await;
             }
         }
+    }
+
+    /// Returns where to go next, if `failure` is a redirect from `sender` that can be followed at once.
+    async fn read_redirect(&self, failure: &Failure, sender: &Address) -> Option<Redirect> {
+        let (target, slot) = failure.error.redirect_node()?;
+        let monitor = &self.gateway.monitor;
+        let topology = monitor.topology();
+        if topology.is_replaced(sender, &failure.error) {
+            monitor.connections.discard(sender);
+            return None;
+        }
+        let is_ask = failure.has_code("ASK");
+        let address = match topology.resolve(target, sender) {
+            Some(address) => address,
+            // The next refresh finds the slot's new owner.
+            None if !is_ask => return None,
+            // Only the sender knows where the slot is going.
+            None => {
+                let migrations = monitor.migrations(sender).await.ok()?;
+                let (_, id) = migrations.iter().find(|(moving, _)| *moving == slot)?;
+                topology.node(id)?.address.clone()
+            }
+        };
+        Some(Redirect { address, is_ask })
     }
 
     /// Returns whether `min-replicas-to-write` has refused a write because a replica has only just gone.

@@ -112,7 +112,7 @@ pub(super) async fn resume(
 /// Checks that the primaries and their slots are still those of `topology`, with none migrating.
 pub(super) async fn check_unchanged(monitor: &Monitor, topology: &Topology) -> ApiResult<()> {
     let sources = topology.primaries().filter(|_| topology.clustered);
-    let migrations = try_join_all(sources.map(|node| monitor.migrations(node)))
+    let migrations = try_join_all(sources.map(|node| monitor.migrations(&node.address)))
         .await
         .map_err(api_error)?;
     let current = monitor.refresh().await;

@@ -1,11 +1,13 @@
 //! The nodes of a deployment, as `CLUSTER NODES` and `INFO` describe them.
 
-use redis::InfoDict;
+use redis::{InfoDict, RedisError};
 use ringlab_client::{ValkeyNode, ValkeyStatus};
 
 use super::Options;
+use super::addressing::{self, Announcement};
 use super::clock::Clock;
 use super::endpoint::Address;
+use super::identity::Identity;
 use super::replicas::{Replicas, is_replica};
 use super::slot::{SLOTS, slot_of};
 
@@ -30,9 +32,13 @@ pub(crate) struct Topology {
 pub(crate) struct Node {
     /// The node's id in the cluster, or empty.
     pub(crate) id: String,
+    /// The address in use, which is one of `candidates`.
     pub(crate) address: Address,
-    /// Whichever of the node's name and IP address is not in `address`. A redirect may use either.
-    alias: Option<String>,
+    /// The addresses at which the node may be reached, best first.
+    pub(super) candidates: Vec<Address>,
+    pub(super) announced: Announcement,
+    /// Whether this is the node that described the cluster.
+    pub(super) is_source: bool,
     /// The id of the primary that this node replicates.
     pub(crate) replica_of: Option<String>,
     /// The first and last slot of each range that the node serves.
@@ -181,19 +187,24 @@ impl Topology {
 
     /// Returns the address to dial for the `target` of a redirect that came from `sender`.
     pub(super) fn resolve(&self, target: &str, sender: &Address) -> Option<Address> {
-        let (host, port) = target.rsplit_once(':')?;
-        let port = port.parse().ok()?;
-        let has_port = |node: &&Node| node.address.port == port;
-        let is_named = |node: &&Node| node.alias.as_deref() == Some(host);
-        let host: &str = match self.nodes.iter().filter(has_port).find(is_named) {
-            Some(node) => &node.address.host,
-            None if host.is_empty() => &sender.host,
-            None => host,
-        };
-        Some(Address {
-            host: host.to_owned(),
-            port,
-        })
+        addressing::resolve(target, sender, &self.nodes)
+    }
+
+    /// Returns whether `error` shows that another node has taken over the address of its `sender`: it
+    /// redirects to that same address. Open connections still lead to the former node.
+    pub(super) fn is_replaced(&self, sender: &Address, error: &RedisError) -> bool {
+        let target = error.redirect_node();
+        let address = target.and_then(|(target, _)| self.resolve(target, sender));
+        error.code() == Some("MOVED") && address.as_ref() == Some(sender)
+    }
+
+    pub(super) fn node(&self, id: &str) -> Option<&Node> {
+        self.nodes.iter().find(|node| node.id == id)
+    }
+
+    /// Returns whether `server` is one of the nodes that have answered.
+    pub(super) fn has_server(&self, server: &Identity) -> bool {
+        self.nodes.iter().any(|node| node.run_id == server.run_id())
     }
 
     pub(crate) fn keys(&self) -> u64 {
@@ -262,6 +273,7 @@ impl Topology {
 impl Node {
     pub(super) fn standalone(address: Address) -> Self {
         Self {
+            candidates: vec![address.clone()],
             address,
             slots: vec![[0, SLOTS - 1]],
             ..Self::default()
@@ -269,19 +281,12 @@ impl Node {
     }
 
     /// Parses a line of the reply to `CLUSTER NODES`.
-    pub(super) fn parse(line: &str, uses_tls: bool) -> Option<Self> {
+    pub(super) fn parse(line: &str) -> Option<Self> {
         let fields: Vec<_> = line.split_whitespace().collect();
         let [id, address, flags, primary, _, _, _, _, slots @ ..] = fields.as_slice() else {
             return None;
         };
-        let (ip, port) = address.split('@').next()?.rsplit_once(':')?;
-        let port = port.parse().ok()?;
-        let name = address.split(',').nth(1).filter(|name| !name.is_empty());
-        // A certificate is more likely to cover the name than the address.
-        let (host, alias) = match name {
-            Some(name) if uses_tls => (name, Some(ip)),
-            _ => (ip, name),
-        };
+        let announced = Announcement::parse(address)?;
         // Slots in migration are listed again in brackets, which this skips.
         let range = |text: &&str| {
             let (first, last) = text.split_once('-').unwrap_or((text, text));
@@ -292,11 +297,9 @@ impl Node {
             .find(|flag| matches!(*flag, "fail" | "noaddr" | "handshake"));
         Some(Self {
             id: (*id).to_owned(),
-            address: Address {
-                host: host.to_owned(),
-                port,
-            },
-            alias: alias.map(str::to_owned),
+            address: announced.ip_address(),
+            announced,
+            is_source: flags.split(',').any(|flag| flag == "myself"),
             replica_of: (*primary != "-").then(|| (*primary).to_owned()),
             slots: slots.iter().filter_map(range).collect(),
             is_suspected: flags.split(',').any(|flag| flag.starts_with("fail")),
@@ -369,7 +372,7 @@ mod tests {
     fn topology(id: &str, slots: &str, replicas: u32) -> Topology {
         let line = format!("{id} 127.0.0.1:7000@17000 master - 0 0 1 connected {slots}");
         let info = format!("run_id:{id}\r\nconnected_slaves:{replicas}\r\n");
-        let mut node = Node::parse(&line, false).unwrap();
+        let mut node = Node::parse(&line).unwrap();
         node.update(&InfoDict::new(&info), 0);
         Topology::new(line, vec![node])
     }
