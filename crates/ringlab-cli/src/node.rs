@@ -135,7 +135,7 @@ impl ChangeOptions {
             if document["state"] == "running" {
                 status::check_applied(&status, Plan::deserialize(&document)?.layout)?;
             }
-            warnings.extend(status::warnings(&status));
+            warnings.extend(status::warning_lines(&status.warnings));
             document["state"] = "done".into();
         }
         let lines = [lines(&Plan::deserialize(&document)?), warnings].concat();

@@ -36,7 +36,11 @@ impl ClientCommand for Show {
                 let health = client.request(Method::GET, "/v1/admin/health").fetch();
                 lines(&status, &response.releases, health.ok().as_ref())
             }
-            StoreStatus::Valkey(status) => valkey::lines(&status, &response.write_refusals),
+            StoreStatus::Valkey(status) => {
+                let mut lines = valkey::lines(&status, &response.write_refusals);
+                lines.extend(warning_lines(&response.gateway_warnings));
+                lines
+            }
         };
         output.print(&document, &lines)
     }
@@ -85,7 +89,7 @@ fn lines(status: &Status, releases: &[NodeRelease], health: Option<&Health>) -> 
                 .map(|problem| format!("node {}: {problem}", node.id)),
         );
     }
-    lines.extend(warnings(status));
+    lines.extend(warning_lines(&status.warnings));
     if let Some(change) = &status.change {
         lines.push(format!(
             "changing to layout {}: {}; copied {} of about {} keys",
@@ -115,9 +119,8 @@ fn release_lines(releases: &[NodeRelease]) -> impl Iterator<Item = String> {
     })
 }
 
-pub(crate) fn warnings(status: &Status) -> impl Iterator<Item = String> {
-    let warnings = status.warnings.iter();
-    warnings.map(|warning| format!("warning: {warning}"))
+pub(crate) fn warning_lines(warnings: &[String]) -> impl Iterator<Item = String> {
+    warnings.iter().map(|warning| format!("warning: {warning}"))
 }
 
 fn row(node: &NodeStatus) -> [String; 12] {

@@ -18,17 +18,50 @@ pub enum StoreStatus {
 
 /// The whole response, with the fields that [`StoreStatus`] lacks.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(from = "StatusFields")]
 #[non_exhaustive]
 pub struct StatusResponse {
     /// The status of the backend.
     #[serde(flatten)]
     pub status: StoreStatus,
     /// The release of each Ringlab node that has been reached.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub releases: Vec<NodeRelease>,
     /// For each Valkey primary that answers but refuses writes, its address, the cause and the remedy.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub write_refusals: Vec<String>,
+    /// A gateway's own problems, each with its remedy. JSON calls them `warnings`, like
+    /// [those of Ringlab's nodes](Status::warnings).
+    #[serde(rename = "warnings", skip_serializing_if = "Vec::is_empty")]
+    pub gateway_warnings: Vec<String>,
+}
+
+/// A [`StatusResponse`] as it is parsed, before its `warnings` are assigned to a backend.
+#[derive(Deserialize)]
+struct StatusFields {
+    #[serde(flatten)]
+    status: StoreStatus,
+    #[serde(default)]
+    releases: Vec<NodeRelease>,
+    #[serde(default)]
+    write_refusals: Vec<String>,
+    #[serde(default)]
+    warnings: Vec<String>,
+}
+
+impl From<StatusFields> for StatusResponse {
+    fn from(fields: StatusFields) -> Self {
+        let mut response = Self {
+            releases: fields.releases,
+            write_refusals: fields.write_refusals,
+            ..fields.status.into()
+        };
+        match &mut response.status {
+            StoreStatus::Ringlab(status) => status.warnings = fields.warnings,
+            StoreStatus::Valkey(_) => response.gateway_warnings = fields.warnings,
+        }
+        response
+    }
 }
 
 impl From<StoreStatus> for StatusResponse {
@@ -37,6 +70,7 @@ impl From<StoreStatus> for StatusResponse {
             status,
             releases: Vec::new(),
             write_refusals: Vec::new(),
+            gateway_warnings: Vec::new(),
         }
     }
 }

@@ -10,6 +10,7 @@ mod replicas;
 mod addressing;
 mod topology;
 mod identity;
+mod diversion;
 mod pool;
 mod connections;
 mod read_probe;
@@ -30,15 +31,17 @@ mod sorted;
 mod listings;
 mod overview;
 mod write_probe;
+mod address_check;
 mod survey;
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use redis::{FromRedisValue, RedisError, Value};
 use tokio::time::sleep;
 
+use self::diversion::Diversion;
 use self::endpoint::Endpoint;
 use self::failure::api_error;
 use self::listings::Listings;
@@ -51,7 +54,7 @@ use crate::backend::{KeyLimit, WriteLog, share_of};
 pub use crate::config::valkey::Options;
 
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
-/// How often a new connection checks where a single server's address leads.
+/// How often a new connection checks where the address in the URL leads.
 const REDIAL_INTERVAL: Duration = Duration::from_secs(4);
 /// Maximum number of requests that wait for copies on one shard, each on its own connection.
 const WAITS_MAX: usize = 32;
@@ -62,6 +65,8 @@ const TOO_MANY_WAITS: &str = "too many writes are waiting for their copies; try 
 pub struct Gateway {
     options: Options,
     monitor: Monitor,
+    /// In a cluster, the last time that the address in the URL has led to a server outside it.
+    seed_diversion: Mutex<Option<Diversion>>,
     /// The writes that wait for copies: those of each shard, and those of each key.
     waits: KeyLimit,
     key_waits: KeyLimit,
@@ -87,6 +92,7 @@ impl Gateway {
         Ok(Self {
             options: options.clone(),
             monitor,
+            seed_diversion: Mutex::default(),
             waits: KeyLimit::new("valkey_waits", WAITS_MAX, TOO_MANY_WAITS),
             key_waits: KeyLimit::new("key_valkey_waits", share_of(WAITS_MAX), TOO_MANY_WAITS),
             listings: Listings::default(),
@@ -112,12 +118,9 @@ impl Gateway {
             }
         };
         let redial = async {
-            let (connections, seed) = (&self.monitor.connections, &self.monitor.endpoint().seed);
             loop {
                 sleep(REDIAL_INTERVAL).await;
-                if !self.topology().clustered
-                    && let Err(error) = connections.follow(seed).await
-                {
+                if let Err(error) = self.check_address().await {
                     tracing::debug!(%error, "cannot open a new connection to Valkey");
                 }
             }

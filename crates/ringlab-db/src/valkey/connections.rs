@@ -2,17 +2,18 @@
 //!
 //! Each new connection asks for the server's [`Identity`] before it is used.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::FutureExt;
 use redis::{Cmd, FromRedisValue, InfoDict, Pipeline, RedisResult, Value, cmd, pipe};
+use tokio::sync::OwnedMutexGuard;
 use tokio::task::coop::unconstrained;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
-use super::endpoint::{Address, Endpoint, NODE_TIMEOUT};
+use super::endpoint::{Address, Endpoint, NODE_TIMEOUT, WAIT_TIME};
 use super::identity::Identity;
 use super::pool::{Candidate, Connection, Lane, Pool, lock};
 
@@ -34,6 +35,7 @@ pub(super) struct Lease<'a> {
     connections: &'a Connections,
     address: &'a Address,
     connection: Arc<Connection>,
+    wait_turn: Option<OwnedMutexGuard<()>>,
 }
 
 impl Connections {
@@ -60,10 +62,17 @@ impl Connections {
         Ok(self.lend(address, connection))
     }
 
-    /// Moves to a new primary if `address` now leads to one. Established connections do not notice
-    /// when a DNS name or a virtual IP moves.
+    /// Moves to a new primary if `address` now leads to one. Otherwise the new connection is kept if the
+    /// pool has none for writes, so that they need not share that for reads once the address has moved.
     pub(super) async fn follow(&self, address: &Address) -> RedisResult<()> {
-        self.connect(address, Lane::Exclusive).await.map(drop)
+        self.connect(address, Lane::Writes).await.map(drop)
+    }
+
+    /// Returns the addresses that lead new connections to another server than their pool's.
+    pub(super) fn diverted_addresses(&self) -> BTreeSet<Address> {
+        let pools = lock(&self.pools);
+        let diverted = pools.iter().filter(|(_, pool)| pool.is_diverted());
+        diverted.map(|(address, _)| address.clone()).collect()
     }
 
     fn lend<'a>(&'a self, address: &'a Address, connection: Arc<Connection>) -> Lease<'a> {
@@ -71,6 +80,7 @@ impl Connections {
             connections: self,
             address,
             connection,
+            wait_turn: None,
         }
     }
 
@@ -191,9 +201,33 @@ impl Connections {
 }
 
 impl Lease<'_> {
+    /// Makes sure that a write of `lane` can be sent. On a borrowed connection, the writes that wait
+    /// for copies take turns, so that any other command is behind one wait at most.
+    pub(super) async fn prepare_write(&mut self, lane: Lane) -> RedisResult<()> {
+        if lane != Lane::Exclusive || self.connection.lane == Lane::Exclusive {
+            return self.check_alive().await;
+        }
+        // The box keeps this rare path out of every write's future.
+        Box::pin(async {
+            self.wait_turn = Some(self.connection.wait_turn.clone().lock_owned().await);
+            // A cancelled request gives up its turn, but its wait may still be running.
+            self.ping().await.inspect_err(|_| self.discard())
+        })
+        .await
+    }
+
+    /// Announces commands of `lane`. If that has borrowed the connection, they may block its other users
+    /// until `deadline`, or for as long as a wait for copies that begins just before then.
+    pub(super) fn expect_blocking(&self, lane: Lane, deadline: Instant) {
+        if lane != self.connection.lane {
+            let blocked_until = deadline.max(Instant::now() + WAIT_TIME);
+            self.connection.expect_blocking_until(blocked_until);
+        }
+    }
+
     /// Fails if the connection broke while it was idle. A write must find that out beforehand, because
     /// its own error would not tell whether it has been sent.
-    pub(super) async fn check_alive(&self) -> RedisResult<()> {
+    async fn check_alive(&self) -> RedisResult<()> {
         let result = if self.connection.silence() > SILENCE_MAX {
             self.ping().await
         } else if self.has_other_users() {
@@ -215,7 +249,7 @@ impl Lease<'_> {
         timeout: Duration,
     ) -> RedisResult<Vec<Value>> {
         let mut inner = self.connection.inner.clone();
-        inner.set_response_timeout(timeout);
+        inner.set_response_timeout(self.connection.reply_timeout(timeout));
         let result = inner
             .send_packed_commands(commands, 0, commands.len())
             .await;
@@ -254,6 +288,7 @@ impl Lease<'_> {
     /// Makes a round trip. The documented ACL has no `PING`, so this asks for a short section of `INFO`.
     async fn ping(&self) -> RedisResult<()> {
         let mut inner = self.connection.inner.clone();
+        inner.set_response_timeout(self.connection.reply_timeout(NODE_TIMEOUT));
         inner
             .send_packed_command(cmd("INFO").arg("cluster"))
             .await?;

@@ -77,7 +77,7 @@ impl Backend for Gateway {
             let etag = self.apply(write).await;
             self.write_log.append(&[token(&write.key)]);
             Ok(Written {
-                etag: etag?,
+                etag: etag.map_err(|error| self.explain_failed_write(error))?,
                 ..Written::default()
             })
         })
@@ -88,7 +88,7 @@ impl Backend for Gateway {
             check_read_quorum(increments[0].quorum())?;
             let counts = self.add(increments).await;
             self.write_log.append(&[token(increments[0].key())]);
-            counts
+            counts.map_err(|error| self.explain_failed_write(error))
         })
     }
 
@@ -97,7 +97,7 @@ impl Backend for Gateway {
             check_read_quorum(touch.quorum())?;
             let deadline = self.move_deadline(touch).await;
             self.write_log.append(&[token(touch.key())]);
-            deadline
+            deadline.map_err(|error| self.explain_failed_write(error))
         })
     }
 

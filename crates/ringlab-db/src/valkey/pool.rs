@@ -10,7 +10,8 @@ use std::time::Duration;
 use redis::aio::MultiplexedConnection;
 use tokio::time::Instant;
 
-use super::endpoint::Address;
+use super::diversion::Diversion;
+use super::endpoint::{Address, NODE_TIMEOUT};
 use super::identity::Identity;
 
 /// An exclusive connection that has been idle for longer is closed, before a NAT can forget it.
@@ -42,8 +43,8 @@ pub(super) struct Pool {
     idle: Vec<Arc<Connection>>,
     /// Shared by the connections for writes that are discarded together, and compared as a pointer.
     generation: Arc<()>,
-    /// The last server that the pool has declined to move to, and when.
-    declined: Option<(Identity, Instant)>,
+    /// The last server that the pool has declined to move to, since it last moved.
+    declined: Option<Diversion>,
     openings: Arc<Openings>,
 }
 
@@ -68,11 +69,20 @@ pub(super) struct Connection {
     pub(super) lane: Lane,
     generation: Arc<()>,
     last_reply: Mutex<Instant>,
+    /// Until when a write that has borrowed this connection may block it.
+    blocked_until: Mutex<Option<Instant>>,
+    /// Held by a borrower while it waits for copies.
+    pub(super) wait_turn: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl Pool {
     pub(super) const fn server(&self) -> Option<&Identity> {
         self.server.as_ref()
+    }
+
+    /// Returns whether an operator should know that new connections reach another server.
+    pub(super) fn is_diverted(&self) -> bool {
+        self.declined.as_ref().is_some_and(Diversion::needs_warning)
     }
 
     pub(super) fn openings(&self) -> Arc<Openings> {
@@ -92,11 +102,10 @@ impl Pool {
             }
         };
         own.or_else(|| {
-            let (_, declined_at) = self.declined.as_ref()?;
-            let shared = self.writes.as_ref().or(self.reads.as_ref());
-            shared
-                .filter(|_| declined_at.elapsed() < SHARING_TIME)
-                .cloned()
+            if self.declined.as_ref()?.age() >= SHARING_TIME {
+                return None;
+            }
+            self.writes.as_ref().or(self.reads.as_ref()).cloned()
         })
     }
 
@@ -138,6 +147,7 @@ impl Pool {
                 tracing::info!(%address, "the address leads to another server; reconnecting");
                 self.discard();
                 self.server = Some(found.clone());
+                self.declined = None;
             }
         }
         Ok(self.insert(candidate, Lane::Reads))
@@ -163,14 +173,14 @@ impl Pool {
             return self.bind(address, candidate).map(drop);
         }
         let last = self.declined.as_ref();
-        if !last.is_some_and(|(server, _)| server.is_same_server(&candidate.server)) {
+        if !last.is_some_and(|last| last.server.is_same_server(&candidate.server)) {
             tracing::warn!(
                 %address,
                 "the address also leads to a server that has not taken over from the current \
                  primary, so the gateway stays; to move it, stop or demote that primary"
             );
         }
-        self.declined = Some((candidate.server, Instant::now()));
+        self.declined = Some(Diversion::after(last, candidate.server));
         Ok(())
     }
 
@@ -208,6 +218,8 @@ impl Pool {
             lane,
             generation: self.generation.clone(),
             last_reply: Mutex::new(Instant::now()),
+            blocked_until: Mutex::default(),
+            wait_turn: Arc::default(),
         });
         match lane {
             Lane::Reads => self.reads.get_or_insert(connection).clone(),
@@ -225,6 +237,22 @@ impl Connection {
 
     pub(super) fn note_reply(&self) {
         *lock(&self.last_reply) = Instant::now();
+    }
+
+    /// Records that a write may block this connection until `time`, even if its request is cancelled.
+    pub(super) fn expect_blocking_until(&self, time: Instant) {
+        let mut blocked_until = lock(&self.blocked_until);
+        *blocked_until = (*blocked_until).max(Some(time));
+    }
+
+    /// Returns how long to wait for a reply that would usually take `timeout` at most. A server that is
+    /// blocked by the gateway's own write must not be taken for dead.
+    pub(super) fn reply_timeout(&self, timeout: Duration) -> Duration {
+        let Some(blocked_until) = *lock(&self.blocked_until) else {
+            return timeout;
+        };
+        let blocked_for = blocked_until.saturating_duration_since(Instant::now());
+        timeout.max(blocked_for + NODE_TIMEOUT)
     }
 }
 

@@ -228,14 +228,17 @@ impl<'a> Request<'a> {
         if !access.is_write() {
             let read = async {
                 let connection = connections.lease(address, lane).await?;
+                connection.expect_blocking(lane, deadline);
                 connection.send(commands, NODE_TIMEOUT).await
             };
             return timeout_at(deadline, read).await.map_err(timed_out)?;
         }
         debug_assert!(!self.has_unanswered_write);
         let connect = async {
-            let connection = connections.lease(address, lane).await?;
-            connection.check_alive().await.map(|()| connection)
+            let mut connection = connections.lease(address, lane).await?;
+            connection.prepare_write(lane).await?;
+            connection.expect_blocking(lane, deadline);
+            RedisResult::Ok(connection)
         };
         let connection = timeout_at(deadline, connect).await.map_err(timed_out)??;
         (self.may_have_written, self.has_unanswered_write) = (true, true);

@@ -6,15 +6,13 @@ use redis::{Cmd, FromRedisValue, InfoDict, RedisResult, Value, cmd, make_extensi
 use tokio::time::{Instant, timeout_at};
 
 use super::connections::Lease;
-use super::endpoint::NODE_TIMEOUT;
+use super::endpoint::{NODE_TIMEOUT, WAIT_TIME};
 use super::failure::Failure;
 use super::replicas::{count_online, is_replica};
 use super::topology::{Node, Topology};
 use super::{Gateway, api_error, parse};
 use crate::api_error::{ApiError, ApiResult, Code};
 
-/// How long Valkey waits for copies. It exceeds the period of `appendfsync everysec`.
-const WAIT_TIME: Duration = Duration::from_millis(2500);
 /// A request stops waiting for a replica this long before its deadline, to have time for the rest.
 const DEADLINE_MARGIN: Duration = Duration::from_millis(500);
 

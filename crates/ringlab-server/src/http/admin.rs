@@ -63,7 +63,8 @@ pub(super) fn routes() -> Routes {
 /// Show the nodes and the change in progress
 ///
 /// For Ringlab's own nodes, `releases` also lists the `node`, `version` and protocol `level` of each
-/// that has been reached. The version is null below level 3.
+/// that has been reached. The version is null below level 3. A gateway adds `write_refusals` and
+/// `warnings` while it has any.
 #[utoipa::path(
     get, path = "/v1/admin/status", tag = "admin",
     responses((status = 200, description = "The status", body = StoreStatus)),
@@ -75,7 +76,10 @@ async fn status(State(app): AppState) -> Json<StatusResponse> {
     let mut response = StatusResponse::from(app.store.status());
     match &app.store {
         Store::Ringlab(cluster) => response.releases = cluster.releases(),
-        Store::Valkey(gateway) => response.write_refusals = gateway.write_refusals().await,
+        Store::Valkey(gateway) => {
+            response.write_refusals = gateway.write_refusals().await;
+            response.gateway_warnings = gateway.warnings();
+        }
     }
     Json(response)
 }

@@ -264,7 +264,8 @@ async fn metrics(State(app): AppState, request: Parts) -> impl IntoResponse {
     register_limits(&mut registry, &limits);
     match &app.store {
         Store::Ringlab(cluster) => register_cluster(&mut registry, cluster),
-        Store::Valkey(_) => {
+        Store::Valkey(gateway) => {
+            register_warnings(&mut registry, &gateway.warnings());
             let ready = ConstGauge::<i64>::new(app.backend.check_ready().is_ok().into());
             registry.register(
                 "ready",
@@ -297,6 +298,11 @@ fn register_limits(registry: &mut Registry, limits: &[Usage]) {
     );
     registry.register("limit_capacity", "The size of a limit", capacity);
     registry.register("limit_refusals", "Requests that a limit refused", refusals);
+}
+
+fn register_warnings(registry: &mut Registry, warnings: &[String]) {
+    let count = ConstGauge::new(warnings.len() as i64);
+    registry.register("warnings", "Warnings in this process's status", count);
 }
 
 fn register_health(registry: &mut Registry, health: &Health) {
@@ -332,14 +338,10 @@ fn register_cluster(registry: &mut Registry, cluster: &Cluster) {
             "Whether the membership is changing",
             status.change.is_some().into(),
         ),
-        (
-            "warnings",
-            "Warnings in this process's status",
-            status.warnings.len() as i64,
-        ),
     ] {
         registry.register(name, help, ConstGauge::<i64>::new(value));
     }
+    register_warnings(registry, &status.warnings);
     for (name, help, value) in NODE_GAUGES {
         let family = Family::<NodeLabels, Gauge>::default();
         for node in &status.nodes {

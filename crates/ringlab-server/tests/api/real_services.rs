@@ -8,6 +8,7 @@ mod resending;
 mod pauses;
 mod failovers;
 mod two_primaries;
+mod moved_address;
 mod addressing;
 mod readiness;
 mod expiry;

@@ -1,0 +1,85 @@
+//! Checks where the address in the URL leads, and warns while that is not the gateway's server.
+
+use redis::{RedisResult, cmd};
+
+use super::Gateway;
+use super::diversion::Diversion;
+use super::identity::Identity;
+use super::pool::lock;
+use super::topology::Node;
+use crate::api_error::{ApiError, Code};
+
+impl Gateway {
+    /// Opens a new connection. Established ones do not notice when a DNS name or a virtual IP moves.
+    pub(super) async fn check_address(&self) -> RedisResult<()> {
+        if !self.topology().clustered {
+            let seed = &self.monitor.endpoint().seed;
+            return self.monitor.connections.follow(seed).await;
+        }
+        if let Some(server) = self.find_seed_outside_cluster().await? {
+            let mut diversion = lock(&self.seed_diversion);
+            *diversion = Some(Diversion::after(diversion.as_ref(), server));
+        }
+        Ok(())
+    }
+
+    /// Returns the server that the URL leads to, unless that is a node of the gateway's cluster.
+    async fn find_seed_outside_cluster(&self) -> RedisResult<Option<Identity>> {
+        let endpoint = self.monitor.endpoint();
+        let (mut connection, info) = endpoint.connect(&endpoint.seed).await?;
+        let server = Identity::from_info(&info);
+        // The node may have restarted or joined since the last refresh.
+        if self.topology().has_server(&server) || self.monitor.refresh().await.has_server(&server) {
+            return Ok(None);
+        }
+        if !server.is_clustered() {
+            return Ok(Some(server));
+        }
+        // A node that has not answered at its own address is known only by its id.
+        let description: String = cmd("CLUSTER")
+            .arg("NODES")
+            .query_async(&mut connection)
+            .await?;
+        let mut nodes = description.lines().filter_map(Node::parse);
+        let id = nodes.find(|node| node.is_source).map(|node| node.id);
+        let is_same = |node: &Node| node.run_id.is_empty() && Some(&node.id) == id.as_ref();
+        let is_member = self.topology().nodes.iter().any(is_same);
+        Ok((!is_member).then_some(server))
+    }
+
+    /// Describes each address that leads elsewhere, with the remedy.
+    pub fn warnings(&self) -> Vec<String> {
+        let mut addresses = self.monitor.connections.diverted_addresses();
+        if let Some(diversion) = &*lock(&self.seed_diversion)
+            && diversion.needs_warning()
+            && !self.topology().has_server(&diversion.server)
+        {
+            addresses.insert(self.monitor.endpoint().seed.clone());
+        }
+        let describe = |address| {
+            format!(
+                "{address} leads new connections to a server that this gateway does not use, so \
+                 other gateways may see different data; if that server is the right one, restart this \
+                 gateway, and otherwise point the address away from it"
+            )
+        };
+        addresses.into_iter().map(describe).collect()
+    }
+
+    /// Adds the warnings to the error of a write that Valkey has refused or left unconfirmed. Operators
+    /// often retire a former primary by having it refuse writes.
+    pub(super) fn explain_failed_write(&self, mut error: ApiError) -> ApiError {
+        let is_from_server = matches!(
+            error.code,
+            Code::DiskFull
+                | Code::Forbidden
+                | Code::QuorumUnreachable
+                | Code::Timeout
+                | Code::Unavailable
+        );
+        if is_from_server && let Some(warning) = self.warnings().first() {
+            error.message += &format!("; note that {warning}");
+        }
+        error
+    }
+}
