@@ -185,7 +185,7 @@ fn explain_failed_start(failure: Option<&str>, has_peers: bool) -> String {
         "move the node's directory away, and it refills from its peers"
     } else {
         "restore them, or import a backup into a new directory; `ringlab export --data DIR --salvage` \
-         makes one from what is left"
+         makes one from what is left; an import brings back keys that were deleted since the backup"
     };
     match failure {
         None => format!("no node can start (their directories are empty); {last_resort}"),

@@ -64,7 +64,8 @@ pub(super) fn check_shared(
     Err(format!(
         "{cause}, but its data directory is empty and no \
          peer knows the members; if the data volumes are not mounted, mount them; to start again \
-         without the data, run `ringlab init --data {}` for every process, and import a backup",
+         without the data, run `ringlab init --data {}` for every process, and import a backup, which \
+         brings back the keys that were deleted since it was made",
         config.data.display()
     ))
 }

@@ -150,7 +150,7 @@ pub(super) fn problem(view: &View, id: NodeId) -> Option<String> {
         }
         _ if problem == Problem::Unrecoverable => format!(
             "{}; before that, stop the nodes and run `ringlab export --data DIR --salvage`, which \
-             may save every key for an import afterwards",
+             may save every key for an import afterwards, but also keys that have been deleted",
             problem.describe(id)
         ),
         _ => problem.describe(id),

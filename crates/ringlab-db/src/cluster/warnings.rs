@@ -4,6 +4,7 @@ use std::fmt::Display;
 use std::time::{Duration, UNIX_EPOCH};
 
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::layout::Layout;
 
 use super::health::part;
 use super::{Cluster, View};
@@ -77,7 +78,8 @@ fn founding_warning(NodeId(id): NodeId, address: &str) -> String {
     format!(
         "node {id} has met a SEPARATELY CREATED CLUSTER with the same secret at {address}, which may \
          hold writes that this one lacks; stop the one that you give up, save its keys with `ringlab \
-         export --data DIR`, import those that you need, then run `ringlab node accept-loss {id}`"
+         export --data DIR`, import those that you need, which brings back any that were deleted since, \
+         then run `ringlab node accept-loss {id}`"
     )
 }
 
@@ -101,10 +103,28 @@ fn loss_warning(view: &View) -> Option<String> {
         let time = UNIX_EPOCH + Duration::from_secs(seconds.into());
         format!(" from before {}", httpdate::fmt_http_date(time))
     });
-    Some(format!(
+    let accept = format!("`ringlab node accept-loss {id}`");
+    let warning = format!(
         "after a loss of data, acknowledged puts and deletes{period} may have been undone for \
          {}; check them, restore missing keys with `ringlab import --missing-only`, which also brings \
-         back deleted ones, then run `ringlab node accept-loss {id}`",
+         back the keys that were deleted since the backup, then run {accept}",
         part(&ranges)
+    );
+    if !may_have_written_to_both_nodes(&view.layout) {
+        return Some(warning);
+    }
+    Some(format!(
+        "nothing was lost if one of two nodes kept its data, neither was restored from a snapshot, and \
+         the cluster has never had w=1 or a third node; if so, import nothing, and clear this warning \
+         with {accept}; otherwise, {warning}"
     ))
+}
+
+/// Returns whether the cluster may always have stored each write on both of two nodes. Once the layout
+/// has changed, only an operator knows.
+fn may_have_written_to_both_nodes(layout: &Layout) -> bool {
+    let (version, placement) = layout.last_settled();
+    let nodes = placement.ring.len();
+    let may_have_removed_one = nodes == 1 && version > 1;
+    placement.sizes.w > 1 && (nodes == 2 || may_have_removed_one)
 }

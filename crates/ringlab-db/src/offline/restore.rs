@@ -56,7 +56,7 @@ fn check_files(
         "it holds files that are not the snapshot's ({}), so nothing was marked; move it away, and \
          restore into an empty directory; if it was empty, the copy is incomplete or not from one \
          instant, so use another, or import what `ringlab export --data DIR --salvage` saves into a \
-         new store",
+         new store, which may bring back deleted keys",
         list(directory, &later)
     );
     Err(Error::data(directory, problem))
