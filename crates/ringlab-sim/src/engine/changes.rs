@@ -15,37 +15,49 @@ use super::{COORDINATOR, Engine};
 use crate::engine::protocol::{Command, CommandError, PossibleDataLoss, UndoAction, WAITING_MAX};
 
 impl Engine {
+    /// Begins the change that `command` asks for, or queues it behind the one in progress.
     pub(super) fn change_membership(&mut self, mut command: Command) -> Result<(), CommandError> {
         let lost = self.nodes_to_give_up(&command)?;
         if let Command::Remove(ids) | Command::Replace(ids) = &mut command {
-            // A node that went down while leaving only has to be declared lost.
+            // A node that went down while leaving is out of the spec already, and only has to be
+            // declared lost.
             ids.retain(|id| self.is_in_spec(*id) || !lost.contains(id));
         }
+        // There is no plan if the command would leave the spec as it is.
         let plan = membership::plan(&self.spec, &command).transpose()?;
-        let must_wait = self.progress.is_some() && lost.is_empty();
-        if must_wait && (plan.is_some() || self.has_queue()) {
-            if self.waiting.len() == WAITING_MAX {
-                return Err(CommandError::TooManyWaiting);
+
+        if self.is_changing() {
+            if !lost.is_empty() {
+                // The change in progress may be waiting for these very nodes, so a command that
+                // queued behind it would never run.
+                self.take_over_without(&lost);
+            } else if plan.is_some() || self.has_queue() {
+                // The cluster makes one change at a time.
+                return self.enqueue(command);
             }
-            self.waiting.push_back(command);
-            return Ok(());
-        }
-        if self.progress.is_some() && !lost.is_empty() {
-            self.take_over_without(&lost);
         }
         if let Some(mut plan) = plan {
+            // A lost node cannot hand its keys over, so the change must not wait for it to.
             let change = &mut plan.change;
-            change
-                .lost
-                .extend(change.remove.extract_if(.., |id| lost.contains(id)));
+            let unable_to_leave = change.remove.extract_if(.., |id| lost.contains(id));
+            change.lost.extend(unable_to_leave);
             self.begin(plan);
         }
         for &node in &lost {
             self.destroy(node);
         }
         self.check_for_loss(&lost);
+        // These do nothing unless there is a takeover.
         self.report_takeover();
         self.drive_takeover();
+        Ok(())
+    }
+
+    fn enqueue(&mut self, command: Command) -> Result<(), CommandError> {
+        if self.waiting.len() == WAITING_MAX {
+            return Err(CommandError::TooManyWaiting);
+        }
+        self.waiting.push_back(command);
         Ok(())
     }
 
@@ -54,20 +66,25 @@ impl Engine {
         let (Command::Remove(ids) | Command::Replace(ids)) = command else {
             return Ok(Vec::new());
         };
+        let is_replacement = matches!(command, Command::Replace(_));
         let mut down = Vec::new();
         for node in self.nodes().filter(|node| ids.contains(&node.id)) {
             if !self.cluster.is_up(node.id) {
                 down.push(node.id);
-            } else if matches!(command, Command::Replace(_)) {
+            } else if is_replacement {
+                // Replacing destroys a node's disk. One that runs can hand its keys over instead.
                 return Err(CommandError::Runs(node.name.clone()));
             }
         }
-        if matches!(command, Command::Remove(_)) {
-            let (wiped, crashed): (Vec<_>, Vec<_>) =
-                down.iter().partition(|&&id| self.faults.is_wiped(id));
-            if !crashed.is_empty() && self.holds_last_copy(&crashed) {
-                return Ok(wiped);
-            }
+        if is_replacement {
+            return Ok(down);
+        }
+        let (wiped, crashed): (Vec<_>, Vec<_>) =
+            down.iter().partition(|&&id| self.faults.is_wiped(id));
+        if !crashed.is_empty() && self.holds_last_copy(&crashed) {
+            // A removal must not destroy data, so it waits for the crashed nodes to restart. The
+            // wiped ones have nothing left to lose.
+            return Ok(wiped);
         }
         Ok(down)
     }
@@ -79,12 +96,13 @@ impl Engine {
     /// Returns whether a new change would queue behind other waiting changes. If so, a command that
     /// is a no-op now may have an effect by the time it runs.
     pub(super) fn has_queue(&self) -> bool {
-        self.progress.is_some() && !self.waiting.is_empty()
+        self.is_changing() && !self.waiting.is_empty()
     }
 
     /// Starts the next queued change unless one is in progress.
     pub(super) fn begin_next(&mut self) {
-        while self.progress.is_none() {
+        // A command that is refused, or has become a no-op, starts nothing.
+        while !self.is_changing() {
             let Some(command) = self.waiting.pop_front() else {
                 return;
             };
@@ -96,30 +114,35 @@ impl Engine {
     /// Makes a plan the new spec, and submits it unless a takeover has to end first.
     fn begin(&mut self, plan: Plan) {
         self.undo.record(plan.action.clone(), self.checkpoint());
-        match &self.takeover {
-            Some(_) => self
-                .merged
-                .extend(self.change.take().map(|change| change.deed)),
-            None => {
-                self.merged.clear();
-                self.changes_begun += 1;
-            }
+        if self.takeover.is_some() {
+            // The plan and the blocked change become one change, with one report.
+            let blocked = self.change.take();
+            self.merged.extend(blocked.map(|report| report.deed));
+        } else {
+            self.merged.clear();
+            self.changes_begun += 1;
         }
-        let old = std::mem::replace(&mut self.spec, Arc::new(plan.next));
-        let before = self.track(plan.action, &plan.change, old.settings.quorum_config());
-        if plan.values.is_empty() {
+        let old_spec = std::mem::replace(&mut self.spec, Arc::new(plan.next));
+        let old_quorum = old_spec.settings.quorum_config();
+        let before = self.track(plan.action, &plan.change, old_quorum);
+
+        let changes_settings = !plan.values.is_empty();
+        if changes_settings {
+            // The coordinator derives the layout change from the new values. The ring stays, so
+            // `before` and `departed` still describe the last change of nodes.
+            self.progress = Some(Progress::begin(self.cluster.now()));
+            self.cluster.request_settings(COORDINATOR, &plan.values);
+        } else {
             self.before = Some(before);
-            let departed = membership::departed_nodes(&old.nodes, &self.spec.nodes);
+            let departed = membership::departed_nodes(&old_spec.nodes, &self.spec.nodes);
             if self.takeover.is_some() {
+                // The takeover submits the combined change once the blocked one has ended.
                 self.departed.extend(departed);
                 self.start_joining_nodes(&plan.change);
             } else {
                 self.departed = departed;
                 self.submit_change(plan.change);
             }
-        } else {
-            self.progress = Some(Progress::begin(self.cluster.now()));
-            self.cluster.request_settings(COORDINATOR, &plan.values);
         }
         self.settings_tracker.refresh(&self.cluster);
         self.bump_all_revisions();
@@ -134,6 +157,7 @@ impl Engine {
     fn start_joining_nodes(&mut self, change: &MembershipChange) {
         for id in change.add.iter().map(|node| node.id) {
             if self.cluster.node(id).is_some() {
+                // It was started when its change was planned, during a takeover.
                 continue;
             }
             // After an undo, the id may have belonged to another node.
@@ -157,18 +181,18 @@ impl Engine {
         let Ok(ring) = ring else {
             return (self.ring.clone(), self.primaries.clone());
         };
-        let before = ReplicatedRing {
+        let old_placement = ReplicatedRing {
             ring: &self.ring,
             quorum,
         };
-        let after = ReplicatedRing {
+        let new_placement = ReplicatedRing {
             ring: &ring,
             quorum: self.spec.settings.quorum_config(),
         };
-        let moved = Moved::between(before, after, |node| !change.lost.contains(&node));
-        let primaries = self
-            .primaries
-            .after(moved.movement.primaries(), &ring, &self.contents);
+        let can_send = |node| !change.lost.contains(&node);
+        let moved = Moved::between(old_placement, new_placement, can_send);
+        let primary_moves = moved.movement.primaries();
+        let primaries = self.primaries.after(primary_moves, &ring, &self.contents);
         let before = Side {
             ring: &self.ring,
             primaries: &self.primaries,
@@ -177,21 +201,15 @@ impl Engine {
             ring: &ring,
             primaries: &primaries,
         };
-        let mut report = report(
-            action,
-            self.cluster.now(),
-            before,
-            after,
-            &moved,
-            &self.contents,
-        );
+        let began = self.cluster.now();
+        let mut report = report(action, began, before, after, &moved, &self.contents);
+        // Only losing nodes can lose data. The leader reports the amount later, if there is any.
         report.bereft = (!change.lost.is_empty()).then(PossibleDataLoss::default);
         self.change = Some(report);
         self.modulo = Some(ModuloCounter::between(&self.ring, &ring));
-        self.bins = self.bins.after(moved.movement.primaries(), &ring);
-        (
-            std::mem::replace(&mut self.ring, Arc::new(ring)),
-            std::mem::replace(&mut self.primaries, primaries),
-        )
+        self.bins = self.bins.after(primary_moves, &ring);
+        let old_ring = std::mem::replace(&mut self.ring, Arc::new(ring));
+        let old_primaries = std::mem::replace(&mut self.primaries, primaries);
+        (old_ring, old_primaries)
     }
 }
