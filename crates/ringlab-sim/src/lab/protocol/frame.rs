@@ -24,6 +24,8 @@ pub type BranchId = u32;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Frame {
+    // This type is published, so each documented field is a promise for all of 1.x. Mark a new field
+    // `#[doc(hidden)]` if only the dashboard needs it. The same goes for the types within a frame.
     /// The engine's state. Its revisions keep increasing when time moves backwards.
     pub snapshot: Snapshot,
     /// The latest time that the current branch has reached.

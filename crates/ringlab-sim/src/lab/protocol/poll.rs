@@ -29,6 +29,7 @@ pub struct Poll {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Control {
+    // Mark a new control `#[doc(hidden)]` if only the dashboard needs it, as with the fields of `Frame`.
     /// Takes an action now, or when the seek in progress ends. In the past, this starts a branch.
     Act(Action),
     /// Runs to the next message, timer or recorded action.
