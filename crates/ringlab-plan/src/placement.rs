@@ -32,6 +32,7 @@ mod virtual_nodes;
 mod tests;
 
 pub use self::algorithm::Algorithm;
+pub(crate) use self::algorithm::VIRTUAL_NODES;
 pub use self::anchor::Anchor;
 pub use self::bounded::BoundedLoads;
 pub use self::cassandra::{Cassandra, CassandraNode, CassandraStrategy, cassandra_token};

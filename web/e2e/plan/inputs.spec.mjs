@@ -128,7 +128,7 @@ test('Compare draws each algorithm’s change under the share that it moves', { 
   await plan.open({ view: 'compare' });
   const { contenders } = await plan.json();
   for (const { name, isCurrent, movedShare } of contenders) {
-    const figure = plan.role('figure', isCurrent ? `${name} (current)` : name);
+    const figure = plan.role('figure', isCurrent ? 'current ring (256 virtual nodes)' : name);
     await expect(figure.locator('strong')).toHaveText(`${(movedShare * 100).toFixed(1)}%`);
     await landed(figure);
     const [moved, all] = [await dots(figure, 'column', 'moved'), await dots(figure, 'column')];

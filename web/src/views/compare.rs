@@ -4,7 +4,7 @@ mod algorithms;
 
 use std::rc::Rc;
 
-use ringlab_plan::plan::{Comparison, Contender};
+use ringlab_plan::plan::Comparison;
 use yew::prelude::*;
 
 use self::algorithms::{Algorithms, catch_of};
@@ -18,8 +18,7 @@ use crate::wire::plan::Question;
 /// Renders the Compare view.
 #[component]
 pub fn CompareView() -> Html {
-    let purpose =
-        "The same keys and the same change under each one. With nothing staged, one node joins.";
+    let purpose = "The same keys and the same change under each one. Unless you list changes, one node joins.";
     workbench(
         "compare",
         "Compare algorithms",
@@ -29,20 +28,21 @@ pub fn CompareView() -> Html {
 }
 
 pub(super) fn view(comparison: &Comparison, pictures: &[(String, f64, Placement)]) -> Html {
-    let bars = |value: fn(&Contender) -> Option<f64>, ideal: f64| -> Vec<Bar> {
-        let bars = comparison.contenders.iter().filter_map(|row| {
-            let colour = if row.is_current {
-                Colour::Accent
-            } else {
-                Colour::Muted
-            };
-            Some(Bar {
-                fair: Some(ideal),
-                ..Bar::new(row.label(), colour, value(row)?)
-            })
-        });
-        bars.collect()
-    };
+    let pictured = comparison
+        .contenders
+        .iter()
+        .filter(|row| row.moved_share.is_some());
+    let peaks = pictured.zip(pictures).filter_map(|(row, (label, ..))| {
+        let colour = if row.is_current {
+            Colour::Accent
+        } else {
+            Colour::Muted
+        };
+        Some(Bar {
+            fair: Some(1.0),
+            ..Bar::new(label.clone(), colour, row.peak_after?)
+        })
+    });
     let recommended = comparison.recommended.clone();
     let catch = recommended
         .as_ref()
@@ -59,13 +59,11 @@ pub(super) fn view(comparison: &Comparison, pictures: &[(String, f64, Placement)
             }
             <Gallery title="The change under each algorithm" placements={Rc::new(pictures.to_vec())} />
             <div class="plan-charts">
-                <BarChart title="Keys that change primary" bars={bars(|row| row.moved_share, comparison.ideal_share)}
-                    unit={Unit::Percent} fair_label="Ideal" export=true />
-                <BarChart title={format!("Peak load afterwards, in {}", comparison.by)} bars={bars(|row| row.peak_after, 1.0)}
-                    unit={Unit::Factor} export=true />
+                <BarChart title={format!("Peak load afterwards: the most {} on one node", comparison.by)}
+                    bars={Vec::from_iter(peaks)} unit={Unit::Factor} export=true />
+                if !comparison.curve.is_empty() { { curve(comparison) } }
             </div>
             <Algorithms {names} {recommended} />
-            if !comparison.curve.is_empty() { <div class="plan-charts">{ curve(comparison) }</div> }
         </>
     }
 }

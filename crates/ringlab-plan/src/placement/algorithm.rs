@@ -13,7 +13,7 @@ use super::{
 };
 
 /// Virtual nodes per unit of weight.
-pub(super) const VIRTUAL_NODES: u32 = 160;
+pub(crate) const VIRTUAL_NODES: u32 = 160;
 /// Default partition count, enough for a thousand nodes.
 pub(super) const PARTITIONS: u32 = 1 << 16;
 /// AnchorHash capacity as a multiple of the initial node count. Spare capacity lets nodes join

@@ -3,6 +3,7 @@
 mod curve;
 mod report;
 mod trial;
+mod verdict;
 
 use ringlab_core::keyspace::Load;
 
@@ -13,6 +14,7 @@ use super::analysis::{Context, Task};
 use super::slots::SlotLoads;
 use super::tally::Tally;
 use super::{Analysis, Change, Options, PlanError, Step, clients};
+use crate::placement::VIRTUAL_NODES;
 use crate::placement::registry::{Descriptor, Family};
 use crate::placement::topology::{Edit, Node, Topology};
 
@@ -42,6 +44,10 @@ pub fn compare(
     {
         algorithms.insert(0, topology.name().parse()?);
     }
+    // Alone, a ring with few virtual nodes would speak for consistent hashing as a whole.
+    if options.is_charted && has_other_ring(topology) {
+        algorithms.insert(0, topology.name().parse()?);
+    }
     let is_example = change.is_empty();
     let change = if is_example {
         Change::Edits(vec![example_edit(topology)?])
@@ -65,6 +71,12 @@ pub fn compare(
         curve: None,
     };
     Analysis::new(topology, options, task)
+}
+
+/// Returns whether the topology is a ring with another number of virtual nodes than the default.
+fn has_other_ring(topology: &Topology) -> bool {
+    let ring = topology.ring();
+    ring.is_some_and(|ring| ring.virtual_nodes() != VIRTUAL_NODES)
 }
 
 /// Adds a node like the first that serves keys. In Cassandra it gets random tokens.
@@ -195,10 +207,17 @@ impl Comparing {
             contenders: self.contenders.clone(),
             curve,
         };
+        if context.options.is_charted && has_other_ring(before) {
+            comparison.contenders[1].name += &format!(" ({VIRTUAL_NODES} virtual nodes)");
+        }
         let keys_needed = comparison.keys_needed(self.after.nodes().len());
         let best = comparison.best().filter(|_| keys_needed.is_none());
         comparison.recommended = best.map(|row| row.name.clone());
-        let answer = comparison.headline(self.is_example, keys_needed);
+        let answer = if context.options.is_charted {
+            comparison.verdict(before, self.is_example, keys_needed)
+        } else {
+            comparison.headline(self.is_example, keys_needed)
+        };
         comparison.summary = context.summarize(answer, &mut comparison.notes);
         comparison
     }

@@ -28,6 +28,16 @@ impl Headline {
         self.0.push((rank, sentence.into()));
     }
 
+    /// Adds `sentence` as the answer, or as a further finding if another comes before it.
+    pub(super) fn lead_or_follow(&mut self, sentence: String) {
+        let rank = if self.is_empty() {
+            Rank::Answer
+        } else {
+            Rank::Finding
+        };
+        self.push(rank, sentence);
+    }
+
     pub(super) fn extend(&mut self, rank: Rank, sentences: impl IntoIterator<Item = String>) {
         self.extend_led(rank, rank, sentences);
     }

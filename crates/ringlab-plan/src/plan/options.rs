@@ -62,6 +62,11 @@ pub struct Options {
     /// The number of keys whose owners `compare` lists for each algorithm, in [`KeyTrace`](super::KeyTrace).
     #[cfg_attr(feature = "serde", serde(skip))]
     pub traced_keys: usize,
+    /// Whether `compare` is for the dashboard. It then adds the default ring to one with another number
+    /// of virtual nodes, and its summary leaves each algorithm's figures to the charts.
+    #[doc(hidden)]
+    #[cfg_attr(feature = "serde", serde(skip))]
+    pub is_charted: bool,
 }
 
 /// The reason that an analysis cannot run.
@@ -156,6 +161,7 @@ impl Default for Options {
             sample_keys: 500_000,
             search_points: 24_000_000,
             traced_keys: 0,
+            is_charted: false,
         }
     }
 }

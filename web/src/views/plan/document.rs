@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use ringlab_plan::plan::{self, Document, Report};
+use ringlab_plan::plan::{self, Contender, Document, Report};
 use yew::prelude::*;
 
 use super::migration::has_replicas;
@@ -55,11 +55,17 @@ pub(super) fn view(answer: &Rc<Answer>) -> Html {
     let Document {
         title,
         mut tables,
-        notes,
+        mut notes,
         details,
         ..
     } = document(&answer.finding);
     name_copies(&answer.finding, &mut tables);
+    if let Finding::Comparison(comparison, _) = &answer.finding {
+        // The pictures and the chart have the figures of this table, which leaves its caveats.
+        tables.retain(|table| table.id != "algorithms");
+        let caveat = |row: &Contender| Some(format!("{}: {}.", row.label(), row.note.as_ref()?));
+        notes.splice(..0, comparison.contenders.iter().filter_map(caveat));
+    }
     let stem = title.to_lowercase().replace(' ', "-");
     let export = |label: &str,
                   extension: &str,
@@ -68,6 +74,7 @@ pub(super) fn view(answer: &Rc<Answer>) -> Html {
         let (answer, name) = (answer.clone(), format!("{stem}.{extension}"));
         html! { <button class="button small" onclick={move |_| download(&name, mime, render(&answer.finding).as_bytes())}>{ label }</button> }
     };
+    let is_comparison = matches!(answer.finding, Finding::Comparison(..));
     let filled = tables.into_iter().filter(|table| !table.rows.is_empty());
     html! {
         <>
@@ -78,7 +85,7 @@ pub(super) fn view(answer: &Rc<Answer>) -> Html {
                 { export("JSON", "json", "application/json", json) }
                 if matches!(&answer.finding, Finding::Migration(plan, _) if plan.has_change && !plan.input.is_hash_space) { <MoveLists /> }
             </div>
-            <div class="plan-tables">{ for filled.enumerate().map(|(index, data)| table(data, index == 0)) }</div>
+            <div class="plan-tables">{ for filled.enumerate().map(|(index, data)| table(data, index == 0 && !is_comparison)) }</div>
             <ul class="plan-notes" aria-label="Notes">
                 for note in details.iter().chain(&notes) { <li>{ note }</li> }
             </ul>

@@ -93,7 +93,7 @@ pub struct CurvePoint {
 
 /// The summary does not recommend an algorithm that moves more than this many times as many keys
 /// as the current placement, or as an ideal one if that moves more.
-const SIMILAR_MOVEMENT: f64 = 1.25;
+pub(super) const SIMILAR_MOVEMENT: f64 = 1.25;
 /// The current placement counts as moving at most this many times what is necessary.
 const WASTEFUL_MOVEMENT: f64 = 1.5;
 /// A peak above this is more than the noise of a sample.
@@ -154,10 +154,9 @@ impl Comparison {
         (offered.count() > 1).then_some(best)
     }
 
-    /// `is_example` means that the change is the default one, of adding a node.
-    pub(super) fn headline(&self, is_example: bool, keys_needed: Option<u64>) -> Headline {
+    /// Starts a headline with the keys on which other clients of the same servers disagree.
+    pub(super) fn disputes(&self) -> Headline {
         let (current, mut headline) = (&self.contenders[0], Headline::default());
-        let moved = current.moved_share.unwrap_or_default();
         let rivals = self
             .contenders
             .iter()
@@ -173,41 +172,72 @@ impl Comparison {
             let sentence = format!("Compared with {} today, {verdicts}.", current.name);
             headline.push(Rank::Answer, sentence);
         }
-        let has_only_rivals = verdicts.len() + 1 >= self.contenders.len().max(2);
-        if is_example && has_only_rivals {
-            return headline;
-        }
-        let subject = if is_example {
+        headline
+    }
+
+    /// Returns whether the other contenders are all other clients of the same servers.
+    pub(super) fn has_only_rivals(&self) -> bool {
+        let rivals = self
+            .contenders
+            .iter()
+            .filter(|row| row.disputed_share.is_some());
+        rivals.count() + 1 >= self.contenders.len().max(2)
+    }
+
+    /// Returns the words before "current placement".
+    pub(super) fn subject(&self, is_example: bool) -> String {
+        if is_example {
             format!("If one {} is added, the", self.input.terms.node)
         } else {
             "The".to_owned()
-        };
+        }
+    }
+
+    /// Returns the current placement's peak, if being uneven is why it moves less than an ideal one.
+    pub(super) fn uneven_peak(&self) -> Option<f64> {
+        let current = &self.contenders[0];
+        let peaks = [current.peak_before, current.peak_after];
+        let peak = peaks.into_iter().flatten().fold(1.0, f64::max);
+        let moved = current.moved_share.unwrap_or_default();
+        (SIMILAR_MOVEMENT * moved < self.ideal_share && peak > UNEVEN_PEAK).then_some(peak)
+    }
+
+    /// `is_example` means that the change is the default one, of adding a node.
+    pub(super) fn headline(&self, is_example: bool, keys_needed: Option<u64>) -> Headline {
+        let mut headline = self.disputes();
+        if is_example && self.has_only_rivals() {
+            return headline;
+        }
+        let moved = self.contenders[0].moved_share.unwrap_or_default();
+        let subject = self.subject(is_example);
         let sentence = format!(
             "{subject} current placement moves {} of the keys; an ideal one moves {}.",
             percent(moved),
             percent(self.ideal_share)
         );
-        headline.push(
-            if verdicts.is_empty() {
-                Rank::Answer
-            } else {
-                Rank::Finding
-            },
-            sentence,
-        );
-        let peaks = [current.peak_before, current.peak_after]
-            .into_iter()
-            .flatten();
-        let peak = peaks.fold(1.0, f64::max);
-        if SIMILAR_MOVEMENT * moved < self.ideal_share && peak > UNEVEN_PEAK {
+        headline.lead_or_follow(sentence);
+        if let Some(peak) = self.uneven_peak() {
             let sentence = format!(
                 "The current one moves fewer only by being uneven, with a peak of {} a fair share.",
                 factor(peak)
             );
             headline.push(Rank::Context, sentence);
         }
+        self.conclude(&mut headline, keys_needed, |best| {
+            best.recommendation(moved)
+        });
+        headline
+    }
+
+    /// Adds the sentence that `recommend` makes of the best algorithm, or says why there is none.
+    pub(super) fn conclude(
+        &self,
+        headline: &mut Headline,
+        keys_needed: Option<u64>,
+        recommend: impl FnOnce(&Contender) -> String,
+    ) {
         match (self.best(), keys_needed) {
-            (Some(best), None) => headline.push(Rank::Answer, best.recommendation(moved)),
+            (Some(best), None) => headline.push(Rank::Answer, recommend(best)),
             (Some(_), Some(needed)) => headline.push(
                 Rank::Answer,
                 format!(
@@ -215,13 +245,12 @@ impl Comparison {
                     count(needed)
                 ),
             ),
-            (None, _) if has_only_rivals => {}
+            (None, _) if self.has_only_rivals() => {}
             (None, _) => headline.push(
                 Rank::Context,
                 "This system offers none of the other placements listed.",
             ),
         }
-        headline
     }
 }
 

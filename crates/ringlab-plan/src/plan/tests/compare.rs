@@ -104,6 +104,39 @@ fn lists_the_current_algorithm_once_and_does_not_recommend_modulo() {
 }
 
 #[test]
+fn the_dashboard_adds_the_default_ring_and_says_when_it_is_enough() {
+    let compared = |virtual_nodes, is_charted| {
+        let ring = Topology::with_virtual_nodes(virtual_nodes, nodes(4)).unwrap();
+        let options = Options {
+            is_charted,
+            ..Options::default()
+        };
+        run(compare(&ring, &Change::default(), &options), &keys(2_000))
+    };
+    let (few, default) = (compared(1, true), compared(160, true));
+    assert_eq!(few.contenders[1].name, "ring (160 virtual nodes)");
+    assert_eq!(
+        few.contenders[1].peak_after,
+        default.contenders[0].peak_after
+    );
+    assert!(
+        few.summary.contains("More virtual nodes are enough"),
+        "{}",
+        few.summary
+    );
+    assert_eq!(few.recommended.as_deref(), Some("ring"));
+    assert_eq!(few.summary.matches(['%', '×']).count(), 1, "only the ideal");
+
+    assert_eq!(default.contenders.len(), Algorithm::OWN.len());
+    assert!(
+        default.summary.contains("has enough virtual nodes"),
+        "{}",
+        default.summary
+    );
+    assert_eq!(compared(1, false).contenders.len(), Algorithm::OWN.len());
+}
+
+#[test]
 fn recommends_nothing_until_it_has_the_keys_that_it_asks_for() {
     let ring = cluster("ring");
     let compared = |count| {

@@ -165,6 +165,7 @@ impl Run {
             }
             Question::Comparison => {
                 self.options.traced_keys = TRACED_KEYS;
+                self.options.is_charted = true;
                 // A node's name decides what moves, so this must be the node that Add node would add.
                 let is_example = change.is_empty() && self.inputs.config.is_simulated();
                 let next = is_example.then(|| self.spec.next_node()).flatten();
@@ -180,7 +181,12 @@ impl Run {
                 }));
                 comparison.notes.extend(topic_note);
                 let pictures = comparison.contenders.iter().filter_map(|row| {
-                    Some((row.label(), row.moved_share?, picture::of_trace(&row.trace)))
+                    let label = match before.ring() {
+                        // This names its number of virtual nodes, which decides how even it is.
+                        Some(_) if row.is_current => format!("current {}", comparison.placement),
+                        _ => row.label(),
+                    };
+                    Some((label, row.moved_share?, picture::of_trace(&row.trace)))
                 });
                 let pictures = pictures.collect();
                 Finding::Comparison(comparison, pictures)
