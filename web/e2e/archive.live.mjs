@@ -49,6 +49,8 @@ test('reads and writes real keys, and says when the server is gone', async ({ se
   await page.goto(`${url}/ui`);
   await expect(page.getByRole('heading', { name: /^Live cluster/ })).toBeVisible();
   await expect(health(ui)).toHaveText('All 3 nodes are up.');
+  await page.setViewportSize({ width: 1366, height: 650 });
+  await expect(ringOf(ui)).toBeInViewport({ ratio: 1 });
 
   const key = 'a/b ?#%é';
   await ui.enter('Key or prefix', key);
