@@ -16,6 +16,7 @@ mod embedding;
 mod events;
 mod stepping;
 mod contents;
+mod discrepancies;
 mod faults;
 mod history;
 mod inspect;

@@ -55,10 +55,13 @@ pub(crate) enum Progress {
     /// It waits for a node that cannot be reached.
     Blocked,
     Running,
+    /// Reads have switched to the new owners, and then a node became unreachable.
+    BlockedAfterMoving,
+    /// Reads have switched to the new owners. The old copies may still have to be deleted.
     Done,
 }
 
-/// The entry whose change is not over.
+/// The entry whose change has yet to move its keys, or is blocked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Pending {
     pub id: u32,
@@ -126,6 +129,14 @@ impl<'a> Change<'a> {
         self.before
             .index_of(node)
             .map_or(0, |index| self.after.held.ring.before[index] + added)
+    }
+
+    /// Returns the most copies that the new layout can give a node, now that there are `total` keys.
+    pub(crate) fn most_held_after(self, node: NodeId, total: u64) -> u64 {
+        let added = total.saturating_sub(self.after.total());
+        self.after
+            .index_of(node)
+            .map_or(0, |index| self.after.held.ring.after[index] + added)
     }
 
     /// Returns what a node holds afterwards, and what the change did to that.

@@ -6,13 +6,40 @@ use super::wording::{Bar, Named, Summary};
 use super::{Change, Pending};
 use crate::ui::prose::prose;
 
+/// What a result depends on besides its change.
+#[derive(Default)]
+pub(crate) struct Context {
+    pub pending: Option<Pending>,
+    /// Whether the coordinator still sends requests to a node that cannot answer.
+    pub has_undetected_fault: bool,
+    /// Whether to leave out the bars whose figures are in the headline.
+    pub is_brief: bool,
+}
+
+pub(super) fn summarize(change: Change<'_>, context: &Context) -> Summary {
+    let mut summary = change.summary(change.progress(context.pending));
+    if context.has_undetected_fault
+        && let Some(sentence) = summary.until_detected.take()
+    {
+        summary.sentence = sentence;
+    }
+    summary
+}
+
 /// A `notice` takes the place of the bars.
-pub(crate) fn draw(
-    change: Option<Change<'_>>,
-    pending: Option<Pending>,
-    notice: Option<Html>,
-) -> Html {
-    let summary = change.map_or_else(invitation, |it| it.summary(it.progress(pending)));
+pub(crate) fn draw(change: Option<Change<'_>>, context: &Context, notice: Option<Html>) -> Html {
+    let summary = change.map_or_else(invitation, |change| summarize(change, context));
+    let bar = |(index, bar): (usize, &Bar)| {
+        // It stays in the list, because a bar's place there decides its colour.
+        let hidden = context.is_brief && summary.repeated_bars.contains(&index);
+        html! {
+            <>
+                <dt {hidden}>{ bar.label }</dt>
+                <dd {hidden} class="baseline-bar" style={format!("--part: {:.4}", bar.part)} />
+                <dd {hidden}>{ &bar.text }</dd>
+            </>
+        }
+    };
     html! {
         <section class={format!("result result-{}", summary.tone.class())} aria-label="Result">
             <div aria-live="polite">
@@ -23,11 +50,7 @@ pub(crate) fn draw(
                 { notice }
             } else {
                 <dl class="baselines">
-                    for bar in summary.bars {
-                        <dt>{ bar.label }</dt>
-                        <dd class="baseline-bar" style={format!("--part: {:.4}", bar.part)} />
-                        <dd>{ bar.text }</dd>
-                    }
+                    { for summary.bars.iter().enumerate().map(bar) }
                 </dl>
             }
         </section>

@@ -5,6 +5,8 @@ mod moves;
 mod named;
 mod settings;
 
+use std::ops::Range;
+
 pub(super) use self::named::Named;
 use super::change::{Change, Progress};
 use super::outcome::Outcome;
@@ -24,9 +26,13 @@ pub(super) struct Summary {
     /// The same in one group, for when there is no room for `named`.
     pub merged: Option<Named>,
     pub sentence: String,
+    /// What takes the place of `sentence` until the coordinator has detected a failure.
+    pub until_detected: Option<String>,
     /// The figure and the word of the history's entry.
     pub entry: (String, &'static str),
     pub bars: Vec<Bar>,
+    /// The indices of the bars whose figures are in the headline too.
+    pub repeated_bars: Range<usize>,
     /// Bad if keys are lost or unreadable, and a warning if they are only unwritable.
     pub tone: Tone,
 }
@@ -41,12 +47,19 @@ pub(super) struct Bar {
 
 impl Progress {
     fn tense(self, future: &'static str, past: &'static str) -> &'static str {
-        if self == Self::Done { past } else { future }
+        match self {
+            Self::Blocked | Self::Running => future,
+            Self::BlockedAfterMoving | Self::Done => past,
+        }
+    }
+
+    const fn is_blocked(self) -> bool {
+        matches!(self, Self::Blocked | Self::BlockedAfterMoving)
     }
 
     /// Chooses the word of the history's entry.
     pub(super) fn word(self, running: &'static str, done: &'static str) -> &'static str {
-        if self == Self::Blocked {
+        if self.is_blocked() {
             "waiting"
         } else {
             self.tense(running, done)
@@ -68,7 +81,7 @@ impl Change<'_> {
             Outcome::Copies(made) => self.copies(made, progress),
             Outcome::Moved { copies, node } => self.moved(copies, node, progress),
         };
-        if progress == Progress::Blocked {
+        if progress.is_blocked() {
             // The names say what will move, and need the room.
             if summary.merged.is_some() {
                 summary.sentence.clear();

@@ -245,7 +245,7 @@ impl Scene {
         let keys = self.dots.all.len() as u64;
         keys <= NAMED_KEYS_MAX.max(self.names_max)
             && self.dots.keys().next().is_some()
-            && self.dots.total_keys == Some(keys)
+            && self.dots.total_keys.is_some_and(|total| total <= keys)
             && !self.has_large_cards
     }
 

@@ -334,6 +334,11 @@ fn conclusion(
     name: Names<'_>,
 ) -> (String, HopKind) {
     let faulty = faults(round, |_| true, name);
+    let undetected = faults(round, |node| round.undetected == Some(node), name);
+    let writers = nodes_with(round, |it| it == ContactResult::Counted);
+    let has_no_version = round.is_write && writers.is_empty();
+    let is_faulty = |contact: &Contact| round.faulty.iter().any(|it| it.0 == contact.node);
+    let is_issuer_faulty = round.contacts.last().is_some_and(is_faulty);
     let reason = match (end, faulty) {
         (RoundEnd::Quorum, _) => {
             let values = sequence.versions.iter();
@@ -355,17 +360,20 @@ fn conclusion(
         (RoundEnd::KnownDown, None) => {
             "the coordinator has not yet heard that enough replicas are back".to_owned()
         }
+        _ if has_no_version && let Some(fault) = undetected => format!(
+            "gossip had not yet detected that {fault}, so that node was asked for the write’s version. \
+             Try again in a few seconds"
+        ),
         (_, Some(faulty)) if round.replicas.len() == 1 && round.faulty.len() == 1 => {
             format!("the key has only one replica, and {faulty}")
         }
-        _ if round.is_write && nodes_with(round, |it| it == ContactResult::Counted).is_empty() => {
+        _ if has_no_version && !is_issuer_faulty => {
             "the replica that it tried first did not confirm it. Try again".to_owned()
         }
         (_, Some(faulty)) => format!("it needed {}, and {faulty}", needed(round)),
         (_, None) => format!("it needed {}, and got too few in time", needed(round)),
     };
     let mut text = format!("The {verb} failed: {reason}.");
-    let writers = nodes_with(round, |it| it == ContactResult::Counted);
     if round.is_write && !writers.is_empty() {
         let writers = list(writers.into_iter().map(name));
         text += &format!(" The write stays on {writers}.");

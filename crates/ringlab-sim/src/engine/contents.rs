@@ -11,11 +11,16 @@ use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::version::{Dot, Siblings, VersionVector};
 use ringlab_core::store::storage::RangeSet;
 
+use super::discrepancies::Discrepancy;
 use super::loss::Losses;
 use super::records::Records;
 use crate::spec::Write;
 
+const WHOLE_RING: TokenRange = TokenRange::whole(Token(0));
+
 /// A preloaded dataset, less the rows that were lost, with an overlay of acknowledged client writes.
+///
+/// Its loads also allow for the `discrepancies`, unless a method says that they are the acknowledged ones.
 #[derive(Clone, Debug)]
 pub(super) struct Contents {
     keyspace: Arc<Keyspace>,
@@ -27,6 +32,7 @@ pub(super) struct Contents {
     /// The ranges whose preloaded keys have no copy left.
     lost: RangeSet,
     pub(super) losses: Losses,
+    pub(super) discrepancies: Vec<(Key, Discrepancy)>,
 }
 
 /// What clients have been told about a written key.
@@ -39,7 +45,7 @@ pub(super) struct Written {
     pub(super) record: Siblings,
     pub(super) added: Load,
     /// The load of the preloaded row with the same key.
-    pub(super) shadowed: Load,
+    shadowed: Load,
 }
 
 impl Contents {
@@ -53,6 +59,7 @@ impl Contents {
             deletes: 0,
             lost: RangeSet::default(),
             losses: Losses::default(),
+            discrepancies: Vec::new(),
         };
         let mut context = VersionVector::default();
         context.include(Dot::PRELOADED);
@@ -104,20 +111,74 @@ impl Contents {
     pub(super) fn entry_of(&self, key: &Key, value: Option<Value>, record: Siblings) -> Written {
         // A delete leaves concurrently written values in place.
         let value = value.or_else(|| record.values().next().cloned());
-        let row = self.keyspace.find(key.bytes());
-        let row = row.map_or(Load::default(), |row| self.keyspace.load_of(row));
-        let added = value.as_ref().map_or(Load::default(), |value| Load {
-            keys: 1,
-            requests: row.requests,
-            bytes: (key.bytes().len() + value.bytes().len()) as u64,
-        });
+        let added = value.as_ref().map(|value| self.load_with(key, value));
         Written {
             key: key.clone(),
             value,
             record,
-            added,
+            added: added.unwrap_or_default(),
             shadowed: self.row_load(key),
         }
+    }
+
+    /// Returns the load that `key` has with this `value`.
+    pub(super) fn load_with(&self, key: &Key, value: &Value) -> Load {
+        let row = self.keyspace.find(key.bytes());
+        Load {
+            keys: 1,
+            requests: row.map_or(0, |row| self.keyspace.load_of(row).requests),
+            bytes: (key.bytes().len() + value.bytes().len()) as u64,
+        }
+    }
+
+    /// Returns the load of `key` according to what clients were told. It is zero if there is no such key.
+    pub(super) fn acknowledged_load(&self, key: &Key) -> Load {
+        match self.entry(key.bytes()) {
+            Some(written) => written.added,
+            None => self.row_load(key),
+        }
+    }
+
+    /// Returns the load that `key` adds to the totals.
+    pub(super) fn counted_load(&self, key: &Key) -> Load {
+        let corrected = self.discrepancy(key.bytes()).and_then(Discrepancy::load);
+        corrected.unwrap_or_else(|| self.acknowledged_load(key))
+    }
+
+    pub(super) fn discrepancy(&self, key: &[u8]) -> Option<&Discrepancy> {
+        let mut discrepancies = self.discrepancies.iter();
+        let (_, discrepancy) = discrepancies.find(|(other, _)| other.bytes() == key)?;
+        Some(discrepancy)
+    }
+
+    /// Calls `visit` with the token, counted load and acknowledged load of each key in `range` for which
+    /// the two differ.
+    fn for_each_correction(&self, range: TokenRange, visit: &mut dyn FnMut(Token, Load, Load)) {
+        for (key, discrepancy) in &self.discrepancies {
+            if let Some(load) = discrepancy.load()
+                && range.contains(key.token())
+            {
+                visit(key.token(), load, self.acknowledged_load(key));
+            }
+        }
+    }
+
+    /// Turns the acknowledged `load` of `range` into the counted one.
+    fn corrected(&self, range: TokenRange, mut load: Load) -> Load {
+        self.for_each_correction(range, &mut |_, counted, acknowledged| {
+            load = load + counted - acknowledged;
+        });
+        load
+    }
+
+    /// Iterates over the keys that exist only because they were put, each with its load.
+    pub(super) fn added_keys(&self) -> impl Iterator<Item = (&Key, Load)> {
+        let unacknowledged = self.discrepancies.iter().map(|(key, _)| key);
+        let unacknowledged = unacknowledged.filter(|key| !self.is_written(key.bytes()));
+        let keys = self.records().map(|(key, _)| key).chain(unacknowledged);
+        keys.filter(|key| self.row_load(key).keys == 0)
+            .map(|key| (key, self.counted_load(key)))
+            .filter(|(_, load)| load.keys > 0)
     }
 
     /// Returns the load of the preloaded row of `key`, unless there is none or it was lost.
@@ -140,7 +201,7 @@ impl Contents {
     /// Replaces the lost ranges. O(lost ranges x log keys + written keys).
     pub(super) fn set_lost(&mut self, lost: RangeSet) {
         self.lost = lost;
-        self.total = self.keyspace.total() - self.lost_load(TokenRange::whole(Token(0)));
+        self.total = self.keyspace.total() - self.lost_load(WHOLE_RING);
         let mut written = std::mem::take(&mut self.written);
         for entry in written.values_mut().flatten() {
             entry.shadowed = self.row_load(&entry.key);
@@ -190,9 +251,9 @@ impl Contents {
         self.writes
     }
 
-    /// Returns the number of deleted keys.
-    pub(super) const fn deletes_len(&self) -> usize {
-        self.deletes
+    /// Returns an upper bound on the number of keys that [are deleted](Self::is_deleted).
+    pub(super) const fn deletes_max(&self) -> usize {
+        self.deletes + self.discrepancies.len()
     }
 
     /// Returns whether `key` was written or deleted.
@@ -202,8 +263,10 @@ impl Contents {
 
     /// Returns whether the last write to `key` was a delete.
     pub(super) fn is_deleted(&self, key: &[u8]) -> bool {
-        self.entry(key)
-            .is_some_and(|written| written.value.is_none())
+        match self.discrepancy(key).and_then(Discrepancy::load) {
+            Some(load) => load.keys == 0,
+            None => (self.entry(key)).is_some_and(|written| written.value.is_none()),
+        }
     }
 
     /// Returns the last write to each key, in token order.
@@ -230,12 +293,22 @@ impl Contents {
     }
 
     /// Returns the load of all keys.
-    pub(super) const fn total(&self) -> Load {
+    pub(super) fn total(&self) -> Load {
+        self.corrected(WHOLE_RING, self.total)
+    }
+
+    /// Returns the load of all keys according to what clients were told.
+    pub(super) const fn acknowledged_total(&self) -> Load {
         self.total
     }
 
     /// Returns the load of the keys in `range`, in O(log keys + written keys in the range).
     pub(super) fn load(&self, range: TokenRange) -> Load {
+        self.corrected(range, self.acknowledged_in(range))
+    }
+
+    /// Returns the load of the keys in `range` according to what clients were told.
+    pub(super) fn acknowledged_in(&self, range: TokenRange) -> Load {
         let preloaded = self.keyspace.load(range) - self.lost_load(range);
         let apply = |load, bounds| {
             let keys = self.written.range(bounds);
@@ -255,6 +328,7 @@ impl Contents {
                 visit(token, written.added, written.shadowed);
             }
         }
+        self.for_each_correction(WHOLE_RING, visit);
     }
 
     pub(super) fn entry(&self, key: &[u8]) -> Option<&Written> {

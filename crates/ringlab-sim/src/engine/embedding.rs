@@ -118,6 +118,10 @@ impl Engine {
         }
     }
 
+    pub(crate) fn total_keys(&self) -> u64 {
+        self.contents.total().keys
+    }
+
     /// Returns the load of the loaded and written keys in `range`.
     pub(crate) fn load_in(&self, range: TokenRange) -> Load {
         self.contents.load(range)
@@ -157,17 +161,13 @@ impl Engine {
     /// Returns up to `limit` keys in `range`: the hottest loaded ones, then those that users added.
     pub(crate) fn keys_in(&self, range: TokenRange, limit: usize) -> Vec<KeyLoad> {
         let mut keys = inspect::hottest_in_ranges(&self.contents, [range], limit);
-        let added = self.contents.records().filter_map(|(key, record)| {
-            let value = record.values().next()?;
-            let has_row =
-                self.keyspace().find(key.bytes()).is_some() && !self.contents.is_lost(key.token());
-            let is_added = range.contains(key.token()) && !has_row;
-            is_added.then(|| KeyLoad {
-                key: key.bytes().to_vec(),
-                token: key.token(),
-                requests: 0,
-                bytes: (key.bytes().len() + value.bytes().len()) as u64,
-            })
+        let added = self.contents.added_keys();
+        let added = added.filter(|(key, _)| range.contains(key.token()));
+        let added = added.map(|(key, load)| KeyLoad {
+            key: key.bytes().to_vec(),
+            token: key.token(),
+            requests: 0,
+            bytes: load.bytes,
         });
         keys.extend(added.take(limit - keys.len()));
         keys

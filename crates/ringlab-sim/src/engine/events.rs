@@ -143,17 +143,26 @@ impl Engine {
         value: Option<Value>,
         record: Siblings,
     ) -> Option<Written> {
+        let old_load = self.contents.counted_load(key);
         let new = self.contents.entry_after(key, value, record);
-        let old = self.contents.replace(key, Some(new.clone()));
+        let old = self.contents.replace(key, Some(new));
+        self.count_write(key, old_load, self.contents.counted_load(key));
+        if self.has_discrepancy(key) {
+            self.compare_disks(key);
+        }
+        old
+    }
+
+    /// Updates the primaries' loads, now that `key` counts as `new` instead of `old`.
+    pub(super) fn count_write(&mut self, key: &Key, old: Load, new: Load) {
         self.primaries
-            .count_write(&self.ring, key.token(), old.as_ref(), &new);
+            .count_write(&self.ring, key.token(), old, new);
         // Count a new key on the previous ring too, so that it does not appear to have moved.
         if let Some((ring, before)) = &mut self.before {
-            before.count_write(ring, key.token(), old.as_ref(), &new);
+            before.count_write(ring, key.token(), old, new);
         }
         self.revisions.nodes += 1;
         self.revisions.situation += 1;
         self.revisions.inspection += 1;
-        old
     }
 }

@@ -167,7 +167,7 @@ impl Engine {
     }
 
     /// Returns the node's health according to the coordinator's failure detector.
-    pub(super) fn detected_health(&self, node: NodeId) -> Health {
+    pub(crate) fn detected_health(&self, node: NodeId) -> Health {
         let coordinator = self.cluster.node(COORDINATOR);
         coordinator.map_or(Health::Up, |coordinator| coordinator.health(node))
     }

@@ -103,6 +103,43 @@ impl History {
         }
     }
 
+    /// Returns the entry of the last change of layout.
+    pub(crate) fn latest_change(&self) -> Option<&Arc<HistoryEntry>> {
+        Some(&self.entries[self.last_change()?])
+    }
+
+    /// Counts the last change again, with the present keys. O(points + keys).
+    pub(crate) fn recount_change(&mut self, engine: &Engine) {
+        let Some(index) = self.last_change() else {
+            return;
+        };
+        let total = engine.contents.total().keys;
+        let (previous, entry) = (&self.entries[index - 1], &self.entries[index]);
+        let [(old_ring, old_replication), (new_ring, new_replication)] = self.layouts(index);
+        let change = Change {
+            rings: [&old_ring, &new_ring],
+            replication: [old_replication, new_replication],
+            members: [&previous.members, &entry.members],
+            dead: &entry.held.dead,
+        };
+        let moves = count(change, &engine.contents);
+        let mut recounted = HistoryEntry {
+            id: entry.id,
+            copies: entry.copies,
+            lost: entry.lost.clone(),
+            impact: entry.impact,
+            quorum: entry.quorum,
+            ..HistoryEntry::following(Some(previous), entry.cause.clone(), change, moves)
+        };
+        let held = &mut recounted.held;
+        held.lost_names.clone_from(&entry.held.lost_names);
+        if total <= NAMED_KEYS_MAX {
+            held.names = names(engine);
+            held.named = change.named(&held.names);
+        }
+        self.entries[index] = Arc::new(recounted);
+    }
+
     /// Records a rebuild. An undo takes its change out of the history.
     pub(crate) fn record_rebuild(&mut self, is_undo: bool, engine: &Engine) {
         let has_layout = |spec: &ClusterSpec| {
@@ -235,14 +272,11 @@ impl History {
         };
         if total <= NAMED_KEYS_MAX {
             let held = &mut entry.held;
-            held.names = engine
-                .keys_by_stride(1)
-                .map(|(key, _)| key.to_vec())
-                .collect();
+            held.names = names(engine);
             held.named = change.named(&held.names);
             held.lost_names = engine.lost_names();
             held.lost_names
-                .retain(|key| old_contents.load(only(token(key))).keys > 0);
+                .retain(|key| old_contents.acknowledged_in(only(token(key))).keys > 0);
         }
         if self.entries.len() > HISTORY_MAX {
             self.entries.remove(0);
@@ -293,6 +327,11 @@ fn has_same_keys(entry: &HistoryEntry, engine: &Engine) -> bool {
     let mut counts = entry.members.iter().zip(&entry.ring.after);
     entry.members.len() == engine.spec.nodes.len()
         && counts.all(|(member, &keys)| engine.primaries.load_of(member.id).keys == keys)
+}
+
+fn names(engine: &Engine) -> Vec<Vec<u8>> {
+    let keys = engine.keys_by_stride(1);
+    keys.map(|(key, _)| key.to_vec()).collect()
 }
 
 fn count(change: Change<'_>, contents: &Contents) -> Moves {

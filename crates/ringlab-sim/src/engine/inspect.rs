@@ -76,7 +76,7 @@ pub(super) fn hottest_in_ranges(
 ) -> Vec<KeyLoad> {
     let keyspace = contents.keyspace();
     let ranges = RangeSet::from_iter(ranges).difference(contents.lost());
-    let rows = keyspace.hottest(ranges.ranges(), limit + contents.deletes_len());
+    let rows = keyspace.hottest(ranges.ranges(), limit + contents.deletes_max());
     let alive = |key: &KeyLoad| !contents.is_deleted(&key.key);
     let keys = rows.into_iter().map(|row| key_load(keyspace, row));
     let mut keys: Vec<_> = keys.filter(alive).collect();

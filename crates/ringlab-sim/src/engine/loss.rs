@@ -104,7 +104,7 @@ impl Engine {
             .map(|row| (keyspace.key(row), keyspace.token(row)))
             .chain(added)
             .step_by(stride)
-            .filter(|(key, _)| !contents.is_written(key))
+            .filter(|(key, _)| !contents.is_written(key) && contents.discrepancy(key).is_none())
     }
 
     /// Returns the lost keys, or none if they or the remaining keys are too many to name.
@@ -191,9 +191,9 @@ impl Engine {
         {
             loss.rows = orphaned.difference(self.contents.lost());
             self.cluster.destroy_rows(&loss.rows);
-            let before = self.contents.total().keys;
+            let before = self.contents.acknowledged_total().keys;
             self.contents.set_lost(lost);
-            loss.keys = before - self.contents.total().keys;
+            loss.keys = before - self.contents.acknowledged_total().keys;
         }
     }
 

@@ -6,7 +6,7 @@ use ringlab_core::ring::movement::Move;
 use ringlab_core::ring::{NodeId, Ring, TokenRange};
 use ringlab_core::sorted::SortedMap;
 
-use super::contents::{Contents, Written};
+use super::contents::Contents;
 use super::inspect::hottest_keys;
 use crate::engine::protocol::Hottest;
 
@@ -14,7 +14,7 @@ use crate::engine::protocol::Hottest;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Primaries {
     preloaded: Census,
-    /// The load that client writes add on each node, and the preloaded load that is shadowed or lost.
+    /// The load that client writes add on each node, and the load that they replace or that is lost.
     written: SortedMap<NodeId, (Load, Load)>,
     widths: SortedMap<NodeId, u128>,
 }
@@ -51,21 +51,12 @@ impl Primaries {
         primaries
     }
 
-    /// Counts a write that replaced the entry `old` at `token` with `new`.
-    pub(super) fn count_write(
-        &mut self,
-        ring: &Ring,
-        token: Token,
-        old: Option<&Written>,
-        new: &Written,
-    ) {
+    /// Counts a write that changed the load of the key at `token` from `old` to `new`.
+    pub(super) fn count_write(&mut self, ring: &Ring, token: Token, old: Load, new: Load) {
         if let Some(primary) = ring.primary(token) {
             let (added, shadowed) = self.written.entry(primary).or_default();
-            *added += new.added;
-            match old {
-                Some(old) => *added -= old.added,
-                None => *shadowed += new.shadowed,
-            }
+            *added += new;
+            *shadowed += old;
         }
     }
 

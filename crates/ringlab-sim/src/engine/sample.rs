@@ -13,15 +13,17 @@ impl Engine {
         let loaded = (0..keyspace.len())
             .step_by(stride)
             .map(|row| (keyspace.key(row), keyspace.token(row)))
-            .filter(|&(_, token)| !contents.is_lost(token));
-        let added = contents
-            .records()
-            .map(|(key, _)| (key.bytes(), key.token()))
-            .filter(|&(key, token)| keyspace.find(key).is_none() || contents.is_lost(token))
-            .step_by(stride);
-        loaded
-            .chain(added)
-            .filter(|(key, _)| contents.deletes_len() == 0 || !contents.is_deleted(key))
+            .filter(|&(_, token)| !contents.is_lost(token))
+            .filter(|(key, _)| contents.deletes_max() == 0 || !contents.is_deleted(key));
+        let added = contents.added_keys().step_by(stride);
+        loaded.chain(added.map(|(key, _)| (key.bytes(), key.token())))
+    }
+
+    /// Returns whether reads already use the layout that the last change leads to. O(nodes).
+    pub(crate) fn has_switched_reads(&self) -> bool {
+        let serving = self.layout().placement();
+        serving.sizes == self.spec.settings.quorum_config()
+            && serving.ring.nodes().eq(self.ring.nodes())
     }
 
     /// Returns the replicas of `token` before the last change, if that was a change of nodes.

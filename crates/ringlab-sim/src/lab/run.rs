@@ -23,6 +23,7 @@ use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::protocol::Record;
 use ringlab_core::store::protocol::contents::{Message, Probe};
 use ringlab_core::store::{Event, Outcome, Parameter, RequestId};
 use ringlab_core::time::Instant;
@@ -336,6 +337,8 @@ impl Run {
     fn command(&mut self, command: &Command) -> Result<(), Refusal> {
         let rebuilds = self.engine.rebuilds();
         self.engine.execute(command.clone())?;
+        // A fault or a rebuild changes the disks without writing to them.
+        self.engine.review_discrepancies();
         if self.engine.rebuilds() != rebuilds {
             self.history
                 .record_rebuild(*command == Command::Undo, &self.engine);
@@ -370,6 +373,7 @@ impl Run {
     fn observe(&mut self) {
         let now = self.now();
         self.engine.cluster_mut().take_tapped(&mut self.tapped);
+        self.observe_disks();
         self.history.observe(&self.engine);
         self.tracer.observe(&self.tapped, &self.engine);
         for entry in &self.tapped {
@@ -378,6 +382,7 @@ impl Run {
                 self.copies.record_write(*dot, user, &self.tapped);
             }
         }
+        self.recount_change();
         self.follow_request();
         let has_finished = self.application.observe(&self.tapped, &mut self.engine);
         let mut buffer = std::mem::take(&mut self.tapped);
@@ -439,6 +444,47 @@ impl Run {
         if has_finished {
             // Operations that were waiting have been sent, and their traces must have this time.
             self.observe();
+        }
+    }
+
+    /// Keeps the engine's keys in step with what the disks hold.
+    fn observe_disks(&mut self) {
+        for entry in &self.tapped {
+            match entry {
+                Tapped::Appended(_, Record::Cell(key, record)) => {
+                    self.engine.observe_write(key, record);
+                }
+                Tapped::Appended(_, Record::Cells(records)) => {
+                    for (key, record) in &**records {
+                        self.engine.observe_write(key, record);
+                    }
+                }
+                // A step of a change can give keys other replicas.
+                Tapped::Appended(COORDINATOR, Record::Step(_))
+                | Tapped::Event(_, Event::ChangeEnded { .. } | Event::Resynced) => {
+                    self.engine.review_discrepancies();
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// Lets the last change include the keys that come or go before it has moved them.
+    fn recount_change(&mut self) {
+        // An application's calls are too many to count all keys again for each.
+        if !self.engine.is_changing() || self.last_action == Some(ActionKind::Other) {
+            return;
+        }
+        let change = self.history.latest_change();
+        let total = self.engine.total_keys();
+        if change.is_none_or(|change| change.total() == total) {
+            return;
+        }
+        // A write that went to the old owners can be stored just after reads have switched.
+        let round = self.tracer.sequence().and_then(|it| it.rounds.last());
+        let is_on_old_owners = round.is_some_and(|it| it.is_write && !it.former_points.is_empty());
+        if is_on_old_owners || !self.engine.has_switched_reads() {
+            self.history.recount_change(&self.engine);
         }
     }
 

@@ -84,7 +84,7 @@ impl View {
         let followed = watch.sample.then(|| run.copies.followed(engine)).flatten();
         let (sample, key_states) = if watch.sample {
             self.sample.update(
-                engine,
+                run,
                 &snapshot,
                 self.health.assess(engine),
                 followed.as_ref(),
@@ -180,7 +180,7 @@ impl View {
             inspected: engine
                 .inspected_token()
                 .filter(|_| watch.sample)
-                .and_then(|token| sample::at_token(engine, token, self.health.assess(engine))),
+                .and_then(|token| sample::at_token(run, token, self.health.assess(engine))),
             moments: moments.map(Rc::unwrap_or_clone),
             stored: run.copies.stored.clone(),
             snapshot,

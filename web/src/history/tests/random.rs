@@ -1,6 +1,7 @@
 //! Compares the results, the columns, the dots, Details, a key's explanation and the steps of a request with
 //! the nodes' disks, under random actions.
 
+mod agreement;
 mod requests;
 
 use std::collections::BTreeMap;

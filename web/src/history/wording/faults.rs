@@ -26,6 +26,7 @@ impl Change<'_> {
                 share.unwrap_or_default()
             ),
             bars: bars(keys + left, &[("Lost", keys), ("Left", left)]),
+            repeated_bars: 0..1,
             tone: Tone::Bad,
             ..self.counting(keys, KEYS, "lost", "lost")
         }
@@ -84,13 +85,22 @@ impl Change<'_> {
             (.., 1..) => (under_replicated, "short of copies"),
             _ => (0, "affected"),
         };
+        let label = self.label();
+        // A write gets its version from one replica, and fails if that one does not answer.
+        let promises_writes = unwritable == 0 && under_replicated > 0;
+        let caveat = "But gossip has yet to detect this, so some writes fail.";
         Summary {
             sentence: format!(
-                "{}: {effect}. {}",
-                self.label(),
+                "{label}: {effect}. {}",
                 remedy.as_deref().unwrap_or("No key changes its owner.")
             ),
+            until_detected: promises_writes.then(|| format!("{label}: {effect}. {caveat}")),
             bars: self.impact_bars(impact),
+            repeated_bars: match (unreadable, unwritable) {
+                (1.., _) => 0..1,
+                (_, 1..) => 1..2,
+                _ => 0..0,
+            },
             tone: match (unreadable, unwritable) {
                 (1.., _) => Tone::Bad,
                 (_, 1..) => Tone::Warn,

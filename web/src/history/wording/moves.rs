@@ -100,6 +100,8 @@ impl Change<'_> {
         }
         if rows.iter().any(|&(_, copies)| copies > 0) {
             summary.bars = bars(held.ring.after.iter().sum(), &rows);
+            // If the change only deletes copies, the headline counts those instead.
+            summary.repeated_bars = 0..usize::from(summary.entry.0 == self.figure(copies));
         }
         summary
     }

@@ -67,6 +67,7 @@ impl Change<'_> {
             bars: [(now, after), (earlier, before), ("Fair share", 1.0)]
                 .map(bar)
                 .into(),
+            repeated_bars: 0..3,
             ..Summary::default()
         }
     }

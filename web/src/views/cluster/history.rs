@@ -3,12 +3,15 @@
 
 mod past;
 
+use ringlab_sim::engine::protocol::{Condition, Health};
 use yew::prelude::*;
 
 pub(super) use self::past::use_past_change;
 use super::headline::{activity, needs_attention};
 use super::inside::use_mechanism;
+use super::nodes::current::has_switched;
 use super::{PanelProps, Part};
+use crate::engine::nodes::present;
 use crate::engine::state::EngineState;
 use crate::history::{Change, Entries, History, Pending, Progress, TITLE, result};
 use crate::hooks::{action, use_dispatch, use_engine};
@@ -16,16 +19,28 @@ use crate::mechanisms::Mechanism;
 use crate::state::Action;
 use crate::views::keys::KeyPicker;
 
-/// Returns the change in progress.
+/// Returns the change that has yet to move its keys, or is blocked.
 pub(crate) fn pending(state: &EngineState) -> Option<Pending> {
     state.transfer.as_ref()?;
-    Some(Pending {
-        id: Change::last_of_layout(state.entries())?.after.id,
-        progress: if state.frame.blockers.is_empty() {
-            Progress::Running
-        } else {
-            Progress::Blocked
-        },
+    let is_blocked = !state.frame.blockers.is_empty();
+    let progress = match (has_switched(state), is_blocked) {
+        (false, false) => Progress::Running,
+        (false, true) => Progress::Blocked,
+        (true, true) => Progress::BlockedAfterMoving,
+        // The picture already has the keys on their new nodes.
+        (true, false) => return None,
+    };
+    let id = Change::last_of_layout(state.entries())?.after.id;
+    Some(Pending { id, progress })
+}
+
+/// Returns whether the coordinator has yet to mark down a node that cannot answer it.
+pub(crate) fn has_undetected_fault(state: &EngineState) -> bool {
+    let mut rows = state.nodes.get().into_iter().flat_map(present);
+    rows.any(|row| {
+        // A node that is refilling declines at once, and the coordinator asks another.
+        let is_silent = !matches!(row.condition, Condition::Well | Condition::Blank);
+        is_silent && row.health != Health::Down
     })
 }
 
@@ -57,9 +72,14 @@ pub(super) fn ClusterResult(panel: &PanelProps) -> Html {
     let (engine, entries) = (use_engine(), state.entries());
     let shown = Change::find(entries, view.past_change).or_else(|| latest(state));
     let has_notice = !screen.has(Part::Vitals) && needs_attention(state);
+    let context = result::Context {
+        pending: pending(state),
+        has_undetected_fault: view.past_change.is_none() && has_undetected_fault(state),
+        is_brief: screen.has(Part::Inspector),
+    };
     result::draw(
         shown,
-        pending(state),
+        &context,
         has_notice.then(|| activity(panel, &engine)).flatten(),
     )
 }

@@ -119,8 +119,17 @@ fn use_cluster(frame: &FrameProps) -> Cluster {
     use_effect_with(engine, |engine| engine.watch(|watch| watch.sample = true));
     let sampled = (Throttled(state.clone()), state.sample.clone());
     let nodes = use_memo(
-        (sampled.clone(), shared, screen.offers(Feature::Zones)),
-        |((state, _), shared, is_about_zones)| nodes(state, &shared.tags, *is_about_zones),
+        (sampled.clone(), shared, *screen),
+        |((state, _), shared, screen)| {
+            let mut nodes = nodes(state, &shared.tags, screen.offers(Feature::Zones));
+            if screen.has(Part::Panels) {
+                // The node table has a column for this.
+                for node in &mut nodes {
+                    node.keys.gained = 0;
+                }
+            }
+            nodes
+        },
     );
     let key_states = use_memo(sampled, |(state, _)| state.frame.key_states.clone());
     let user_keys = use_memo(Throttled(state.clone()), |state| user_keys(state));
@@ -131,6 +140,7 @@ fn use_cluster(frame: &FrameProps) -> Cluster {
         key_states,
         keys: state.frame.window.clone(),
         user_keys,
+        requests: state.nodes.get().map_or(0, |table| table.total.requests),
         names_max: names_max(state),
         is_sloppy: state.frame.health.is_sloppy,
     }
@@ -249,7 +259,7 @@ pub(crate) fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> V
     let nodes = table.rows.iter().zip(fair_held(table)).map(|(row, fair)| {
         let (word, tone) = status(row, &state.frame);
         let primaries = keys_now(row, is_planned(state));
-        let count = if has_copies || names.is_some() {
+        let count = if has_copies || has_names(state) {
             copies_now(row, state, names.as_ref())
         } else {
             primaries

@@ -63,8 +63,8 @@ pub(super) fn Picture(props: &ClusterProps) -> Html {
     let compare = is_comparing.setter();
     html! {
         <div class="card live-picture" style={colours(&entries)}>
-            { cluster.is_ringlab().then(|| result::draw(shown, None, None)) }
             <ClusterFigure {title} {drawing} />
+            { cluster.is_ringlab().then(|| result::draw(shown, &result::Context::default(), None)) }
             if shown.is_some() {
                 <History id="live-change" entries={entries.clone()} is_comparing={*is_comparing} selected={*selected} {on_select} />
                 <Switch label="Compare with hash mod n" is_on={*is_comparing} on_change={move |is_on| compare.set(is_on)} />

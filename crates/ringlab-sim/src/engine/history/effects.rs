@@ -65,13 +65,13 @@ pub(super) fn refills(nodes: &[NodeId], engine: &Engine) -> Vec<(NodeId, NodeId,
         .collect()
 }
 
-/// Counts the keys that are gone, by their primaries on `ring`.
+/// Counts the acknowledged keys that are gone, by their primaries on `ring`.
 pub(super) fn lost(ring: &Ring, [old, new]: [&Contents; 2]) -> Vec<(NodeId, u64)> {
     let mut lost = SortedMap::<NodeId, u64>::new();
-    if old.total().keys > new.total().keys {
+    if old.acknowledged_total().keys > new.acknowledged_total().keys {
         for (range, node) in ring.ranges() {
-            *lost.entry(node).or_default() +=
-                old.load(range).keys.saturating_sub(new.load(range).keys);
+            let [before, after] = [old, new].map(|contents| contents.acknowledged_in(range).keys);
+            *lost.entry(node).or_default() += before.saturating_sub(after);
         }
     }
     lost.into_iter().filter(|&(_, keys)| keys > 0).collect()

@@ -1,12 +1,14 @@
 //! The cluster as a request found it, so that each of the request's steps can be drawn as it was.
 
+use std::sync::Arc;
+
 use ringlab_core::ring::NodeId;
 use serde::{Deserialize, Serialize};
 
 use super::{
     ClusterHealth, KeyReplicas, KeySample, KeyState, Ownership, ReplicaVersions, SampledKey,
 };
-use crate::engine::protocol::{ChangeReport, NodeTable, TransferProgress};
+use crate::engine::protocol::{ChangeReport, HistoryEntry, NodeTable, TransferProgress};
 
 /// What a picture shows of the cluster when a [`Round`](super::Round) of a user's request begins.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -22,6 +24,10 @@ pub struct Moment {
     pub ownership: Option<Ownership>,
     /// The id of the history's latest entry.
     pub last_entry: u32,
+    /// The entry of the change in progress. The history counts it again if a write adds or deletes a key.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub running_change: Option<Arc<HistoryEntry>>,
     /// A summary of availability.
     pub health: ClusterHealth,
     /// The nodes that hold hints, and how many each holds.
@@ -42,7 +48,8 @@ impl Moment {
     /// Applies the part of a write that has reached the nodes of `stored`, which are some of
     /// [`Frame::stored`](super::Frame::stored).
     ///
-    /// As in a frame, a write adds or deletes its key only if it `is_acknowledged` in the end.
+    /// As in a frame, the key exists from its first copy on a replica until its last is deleted. A
+    /// hint adds it only if the write `is_acknowledged` in the end.
     pub fn apply_write(&mut self, stored: &[&ReplicaVersions], is_acknowledged: bool) {
         let copies = &self.copies.replicas;
         let is_new = |copy: &&ReplicaVersions| {
@@ -56,6 +63,8 @@ impl Moment {
         for old in &mut self.copies.replicas {
             old.is_stale = true;
         }
+        let is_put = changed.iter().any(|copy| copy.has_value() && !copy.is_hint);
+        let is_hinted = changed.iter().any(|copy| copy.has_value() && copy.is_hint);
         for copy in changed {
             self.replace_copy(copy);
         }
@@ -68,11 +77,19 @@ impl Moment {
         };
         let (key, state) = &mut self.key;
         (state.missing, state.missing_before) = (missing(&key.replicas), missing(&key.former));
-        if let Some(index) = self.sample.keys.iter().position(|it| it.key == key.key) {
+        let has_key = if self.has_key {
+            copies.iter().any(ReplicaVersions::has_value)
+        } else {
+            is_put || is_hinted && is_acknowledged
+        };
+        // A deleted key is in the sample too, while a disk holds it.
+        let sampled = self.sample.keys.iter().position(|it| it.key == key.key);
+        if let Some(index) = sampled {
+            self.sample.keys[index].clone_from(key);
             self.key_states[index] = *state;
         }
-        if is_acknowledged && self.has_key != copies.iter().any(ReplicaVersions::has_value) {
-            self.add_or_delete_key();
+        if has_key != self.has_key {
+            self.add_or_delete_key(sampled);
         }
     }
 
@@ -99,17 +116,23 @@ impl Moment {
         }
     }
 
-    fn add_or_delete_key(&mut self) {
+    /// `sampled` is the key's index in the sample.
+    fn add_or_delete_key(&mut self, sampled: Option<usize>) {
         self.has_key = !self.has_key;
         let ((key, state), sample) = (&self.key, &mut self.sample);
-        if let Some(index) = sample.keys.iter().position(|it| it.key == key.key) {
-            sample.keys.remove(index);
-            self.key_states.remove(index);
-        } else if self.has_key && sample.total_keys == sample.keys.len() as u64 {
-            sample.keys.push(key.clone());
-            self.key_states.push(*state);
-            sample.lost.retain(|&token| token != key.token);
-            sample.lost_names.retain(|name| *name != key.key);
+        let is_complete = sample.total_keys <= sample.keys.len() as u64;
+        match sampled {
+            Some(index) if !self.has_key => {
+                sample.keys.remove(index);
+                self.key_states.remove(index);
+            }
+            None if self.has_key && is_complete => {
+                sample.keys.push(key.clone());
+                self.key_states.push(*state);
+                sample.lost.retain(|&token| token != key.token);
+                sample.lost_names.retain(|name| *name != key.key);
+            }
+            _ => {}
         }
         let difference = if self.has_key { 1 } else { -1 };
         let count = |keys: &mut u64| *keys = keys.saturating_add_signed(difference);

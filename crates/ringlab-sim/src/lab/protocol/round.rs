@@ -33,6 +33,11 @@ pub struct Round {
     /// The nodes that become the key's replicas once they have joined.
     #[serde(default)]
     pub joining: Vec<NodeId>,
+    /// The faulty node that was asked for the write's version because the coordinator had not detected
+    /// its fault, if the write could have done without that node.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub undetected: Option<NodeId>,
 }
 
 /// A message from the coordinator to a node.

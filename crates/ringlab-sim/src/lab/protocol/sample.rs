@@ -10,7 +10,8 @@ use serde::{Deserialize, Serialize};
 pub struct KeySample {
     /// The number of keys that the sample stands for.
     pub total_keys: u64,
-    /// The sampled keys.
+    /// The sampled keys. If those are all, they are followed by any deleted keys that a disk still holds,
+    /// with only those nodes as their replicas.
     pub keys: Vec<SampledKey>,
     /// The owner of each remainder under `hash mod n`, before and after the last change. `None`
     /// unless that change added or removed a node.

@@ -34,8 +34,8 @@ pub(crate) enum Append {
     Purged(u64),
     Repaired(u64),
     Received(u64),
-    LayoutStep(u64),
-    Released(u64),
+    LayoutStep,
+    Released,
 }
 
 impl NodeLogs {
@@ -62,9 +62,11 @@ impl NodeLogs {
             Record::HintGone((key, target)) => Append::HintRemoved(key, target),
             Record::Forgotten(records) => Append::Purged(records.len() as u64),
             Record::Cells(records) => Append::Repaired(records.len() as u64),
+            // A transfer of ranges without keys is not worth a line.
+            Record::Batch(batch) if batch.load.keys == 0 => return,
             Record::Batch(batch) => Append::Received(batch.load.keys),
-            Record::Step(stage) => Append::LayoutStep(stage.version),
-            Record::Released(version) => Append::Released(version),
+            Record::Step(_) => Append::LayoutStep,
+            Record::Released(_) => Append::Released,
         };
         push_bounded(&mut self.of(node).appends, (at, append), ENTRIES_MAX);
     }

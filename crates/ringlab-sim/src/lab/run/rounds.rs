@@ -1,6 +1,7 @@
 //! Turns a coordinator's events into the rounds of one request.
 
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::health::Health;
 use ringlab_core::store::protocol::contents::Message;
 use ringlab_core::store::protocol::{Event, Outcome, Refusal, RequestId, RequestKind};
 
@@ -51,6 +52,7 @@ impl RoundRecorder {
                     needed: 0,
                     contacts: Vec::new(),
                     end: None,
+                    undetected: None,
                 });
             }
             Event::Asked {
@@ -152,6 +154,11 @@ fn contact(round: &mut Round, node: NodeId, purpose: ContactPurpose, engine: &En
         Some((_, Condition::Crashed | Condition::Wiped | Condition::Apart)) => ContactResult::Lost,
         _ => ContactResult::Pending,
     };
+    if purpose == ContactPurpose::Write {
+        let is_undetected = fault.is_some() && engine.detected_health(node) != Health::Down;
+        let is_avoidable = is_undetected && !engine.health().unwritable.contains(round.token);
+        round.undetected = is_avoidable.then_some(node);
+    }
     if round.faulty.iter().all(|&(known, _)| known != node) {
         round.faulty.extend(fault);
     }

@@ -11,11 +11,14 @@ pub(in crate::lab) fn record(run: &Run) -> Option<Moment> {
     let (engine, mut health) = (&run.engine, HealthCache::default());
     let copies = run.copies.followed(engine)?;
     let (nodes, last_entry) = (engine.table(), run.history.entries().last()?.id);
-    let has_same_keys =
-        |it: &&Moment| (it.last_entry, it.sample.total_keys) == (last_entry, nodes.total.keys);
-    let sample = match run.moments.last().filter(has_same_keys) {
+    // A large set of keys is slow to sample, and its sample does not show what became of single keys.
+    let is_reusable = |it: &&Moment| {
+        let is_partial = (it.sample.keys.len() as u64) < it.sample.total_keys;
+        is_partial && it.last_entry == last_entry && it.sample.total_keys == nodes.total.keys
+    };
+    let sample = match run.moments.last().filter(is_reusable) {
         Some(earlier) => earlier.sample.clone(),
-        None => sample::draw(engine),
+        None => sample::draw(run),
     };
     let assessment = health.assess(engine);
     let key_states = sample.keys.iter().map(|key| {
@@ -24,14 +27,20 @@ pub(in crate::lab) fn record(run: &Run) -> Option<Moment> {
         state
     });
     let key_states = key_states.collect();
-    let (mut key, state) = sample::at_token(engine, engine.trace()?.token, assessment)?;
+    let (mut key, state) = sample::at_token(run, engine.trace()?.token, assessment)?;
     let has_key = std::mem::replace(&mut key.key, copies.key.clone()) == copies.key;
+    let running_change = if engine.is_changing() {
+        run.history.latest_change().cloned()
+    } else {
+        None
+    };
     Some(Moment {
         nodes,
         change: engine.last_change().cloned(),
         transfer: engine.transfer(),
         ownership: engine.queued().next().map(|_| ownership(engine.rings())),
         last_entry,
+        running_change,
         health: health.summarize(run),
         hints: hints(engine),
         sample,

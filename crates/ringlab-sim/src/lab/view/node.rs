@@ -105,8 +105,8 @@ fn event_text(event: &Event, local: NodeId, engine: &Engine) -> Option<String> {
         Event::State(NodeState::Live) => "Started serving".to_owned(),
         Event::State(NodeState::Leaving) => "Started leaving".to_owned(),
         Event::State(NodeState::Removed) => "Left the cluster".to_owned(),
-        Event::SettingsAdopted { epoch } => format!("Adopted settings version {epoch}"),
-        Event::Released { load, .. } => {
+        Event::SettingsAdopted { .. } => "Adopted new settings".to_owned(),
+        Event::Released { load, .. } if load.keys > 0 => {
             format!("Deleted {} that moved away", count(load.keys, "key"))
         }
         Event::HintStored { intended, .. } => {
@@ -140,7 +140,7 @@ fn append_text(append: &Append, engine: &Engine) -> String {
         Append::Purged(keys) => format!("Purge {}", count(*keys, "tombstone")),
         Append::Repaired(keys) => format!("Repair {}", count(*keys, "key")),
         Append::Received(keys) => format!("Receive {}", count(*keys, "key")),
-        Append::LayoutStep(version) => format!("Step towards layout {version}"),
-        Append::Released(version) => format!("Release the ranges that layout {version} moved"),
+        Append::LayoutStep => "Enter the next phase of a membership change".to_owned(),
+        Append::Released => "Delete any keys that moved away".to_owned(),
     }
 }

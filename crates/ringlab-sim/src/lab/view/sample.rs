@@ -5,9 +5,10 @@ use ringlab_core::ring::{Ring, TokenRange};
 use ringlab_core::store::health::Health;
 use ringlab_core::store::model::pair::Key;
 
-use crate::engine::protocol::Snapshot;
+use crate::engine::protocol::{NAMED_KEYS_MAX, Snapshot};
 use crate::engine::{COORDINATOR, Engine, modulo_owners};
 use crate::lab::protocol::{KeyReplicas, KeySample, KeyState, SampledKey};
+use crate::lab::run::Run;
 use crate::lab::sampling::{select, stride};
 
 /// The sample that the caller already has, and the state of its keys.
@@ -23,17 +24,18 @@ impl SampleCache {
     /// Returns the sample if it is new, and the state of each of its keys.
     pub(super) fn update(
         &mut self,
-        engine: &Engine,
+        run: &Run,
         snapshot: &Snapshot,
         health: &Health,
         followed: Option<&KeyReplicas>,
     ) -> (Option<KeySample>, Vec<KeyState>) {
+        let engine = &run.engine;
         let (lost_keys, _) = engine.unaccepted_loss();
         let has_loss_changed = std::mem::replace(&mut self.lost_keys, lost_keys) != lost_keys;
         self.sample
             .take_if(|_| snapshot.ring.is_some() || has_loss_changed);
         let is_new = self.sample.is_none();
-        let sample = self.sample.get_or_insert_with(|| draw(engine));
+        let sample = self.sample.get_or_insert_with(|| draw(run));
         // Transfers, faults and repairs all change the node table.
         if is_new || snapshot.nodes.is_some() {
             self.states = sample.keys.iter().map(|key| state(engine, key)).collect();
@@ -49,25 +51,34 @@ impl SampleCache {
 }
 
 /// Draws a sample of the keys with their current replicas.
-pub(super) fn draw(engine: &Engine) -> KeySample {
+pub(super) fn draw(run: &Run) -> KeySample {
+    let engine = &run.engine;
     let mut sample = primaries(engine, engine.rings());
     for key in &mut sample.keys {
-        place(engine, key);
+        place(run, key);
         for &node in key.former.iter().filter(|&&node| engine.is_dead(node)) {
             if !sample.dead.contains(&node) {
                 sample.dead.push(node);
             }
         }
     }
+    let is_complete = sample.keys.len() as u64 == sample.total_keys;
+    if is_complete {
+        // The nodes count their copies of a deleted key, so the picture needs those too.
+        sample
+            .keys
+            .extend(engine.leftovers().map(|(key, holders)| SampledKey {
+                key: key.bytes().to_vec(),
+                replicas: holders.to_vec(),
+                ..SampledKey::new(key.token(), holders[0], holders[0])
+            }));
+    }
     sample
 }
 
 /// Describes the key at a token like a sampled one. If there is none, its name is empty.
-pub(super) fn at_token(
-    engine: &Engine,
-    token: Token,
-    health: &Health,
-) -> Option<(SampledKey, KeyState)> {
+pub(super) fn at_token(run: &Run, token: Token, health: &Health) -> Option<(SampledKey, KeyState)> {
+    let engine = &run.engine;
     let (before, after) = engine.rings();
     let to = after.primary(token)?;
     let from = before.and_then(|ring| ring.primary(token));
@@ -77,15 +88,24 @@ pub(super) fn at_token(
         to: token,
     };
     key.key = (engine.keys_in(only, 1).pop()).map_or_else(Vec::new, |stored| stored.key);
-    place(engine, &mut key);
+    place(run, &mut key);
     let mut state = state(engine, &key);
     assess_quorums(&mut state, token, health);
     Some((key, state))
 }
 
 /// Fills in a key's replicas before and after the last change.
-fn place(engine: &Engine, key: &mut SampledKey) {
+fn place(run: &Run, key: &mut SampledKey) {
+    let engine = &run.engine;
     key.replicas = engine.planned_replicas(key.token);
+    let was_absent = (run.history.latest_change()).is_some_and(|change| {
+        change.total() <= NAMED_KEYS_MAX && !change.held.names.contains(&key.key)
+    });
+    if was_absent && engine.has_switched_reads() {
+        // It was put straight on its new owners, and so has not moved.
+        key.from = key.to;
+        return;
+    }
     if let Some(replicas) = engine.previous_replicas(key.token) {
         key.set_former(&replicas);
     }
@@ -123,7 +143,7 @@ pub(super) fn primaries(engine: &Engine, (before, after): (Option<&Ring>, &Ring)
         ..candidates[index].clone()
     });
     KeySample {
-        total_keys: engine.load_in(TokenRange::whole(Token(0))).keys,
+        total_keys: engine.total_keys(),
         keys: keys.collect(),
         modulo,
         lost: lost.iter().map(|&index| candidates[index].token).collect(),
@@ -145,7 +165,7 @@ pub(super) fn state(engine: &Engine, sampled: &SampledKey) -> KeyState {
     // Every replica starts with the loaded keys, but may have missed one that was stored later.
     let was_written = key
         .as_ref()
-        .is_some_and(|key| engine.acknowledged(key).is_some())
+        .is_some_and(|key| engine.acknowledged(key).is_some() || engine.has_discrepancy(key))
         || engine.is_loss_accepted(sampled.token).is_some();
     let has_kept = |node| {
         if was_written && serving.contains(&node) {
@@ -167,8 +187,12 @@ pub(super) fn state(engine: &Engine, sampled: &SampledKey) -> KeyState {
     }
     // A key that needs no new copy changes primary at the commit.
     let is_copied = gaining > 0 && received == gaining;
+    // A deleted key is drawn where it is, which need not be on its primary.
+    let is_leftover = engine
+        .leftovers()
+        .any(|(key, _)| key.bytes() == sampled.key);
     KeyState {
-        is_pending: serving.first() != Some(&sampled.to) && !is_copied,
+        is_pending: serving.first() != Some(&sampled.to) && !is_copied && !is_leftover,
         is_on_former: *serving == *sampled.former,
         missing,
         missing_before: (sampled.former.iter().rev())

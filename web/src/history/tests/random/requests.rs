@@ -9,7 +9,7 @@ use crate::views::cluster::nodes::current::has_names;
 /// The nodes in whose columns each key is drawn, and the count above each column.
 type Columns = (BTreeMap<Vec<u8>, Vec<NodeId>>, BTreeMap<NodeId, u64>);
 
-fn columns(state: &EngineState) -> Columns {
+pub(super) fn columns(state: &EngineState) -> Columns {
     let (scene, mut keys) = (scene_of(state), BTreeMap::<_, Vec<_>>::new());
     for replica in scene.dots.replicas.iter().filter(|it| !it.is_missing) {
         let key = &scene.dots.all[replica.dot].key;
@@ -95,12 +95,9 @@ fn check_request(page: &mut Page, request: Request, millis: u64) {
         if !has_names(state) {
             continue;
         }
-        // A write that failed can leave a copy of a key that the cluster does not count.
-        if state.frame.health.down.is_empty() {
-            for (node, &count) in &counts {
-                let names = keys.values().filter(|nodes| nodes.contains(node));
-                assert_eq!(names.count() as u64, count, "{node:?}: {text}");
-            }
+        for (node, &count) in &counts {
+            let names = keys.values().filter(|nodes| nodes.contains(node));
+            assert_eq!(names.count() as u64, count, "{node:?}: {text}");
         }
         let Some(round) = player.walked_round() else {
             continue;

@@ -28,6 +28,17 @@ pub(crate) fn is_planned(state: &EngineState) -> bool {
     changes_nodes && (is_uncommitted || !state.frame.health.dead.is_empty())
 }
 
+/// Returns whether a change is still running, but its keys count as moved because reads go to their
+/// new owners.
+pub(crate) fn has_switched(state: &EngineState) -> bool {
+    let transfer = state.transfer.as_ref();
+    let is_committing =
+        transfer.is_some_and(|it| matches!(it.phase, Phase::Commit | Phase::Retire));
+    // A change that is being aborted goes through those phases too.
+    let is_on_former = || state.frame.key_states.iter().any(|key| key.is_on_former);
+    is_committing && !is_planned(state) && !is_on_former()
+}
+
 /// Returns the most keys that the picture names. Puts may add a few to keys that were loaded with names.
 pub(crate) fn names_max(state: &EngineState) -> u64 {
     NAMED_KEYS_MAX + ADDED_NAMES_MAX * u64::from(state.frame.loaded_keys <= NAMED_KEYS_MAX)
@@ -59,15 +70,19 @@ pub(crate) fn changing_names(state: &EngineState) -> Option<Dots> {
 }
 
 /// Returns the number of copies on this node. Like the dots, it leaves out what writes have put on a new
-/// replica ahead of the transfer. `names` is the result of [`changing_names`].
+/// replica ahead of the transfer, and the old copies once reads have switched. `names` is the result of
+/// [`changing_names`].
 pub(crate) fn copies_now(row: &NodeRow, state: &EngineState, names: Option<&Dots>) -> u64 {
     if let Some(names) = names {
         return names.count(|it| it.node() == Some(row.id) && !it.is_missing);
     }
-    let announced = shows_old_owners(state).then(|| Change::last_of_layout(state.entries()));
-    let most = (announced.flatten().zip(state.nodes.get()))
-        .map(|(change, table)| change.most_held_before(row.id, table.total.keys));
-    row.held.keys.min(most.unwrap_or(u64::MAX))
+    let total = state.nodes.get().map_or(0, |table| table.total.keys);
+    let most = match Change::last_of_layout(state.entries()) {
+        Some(change) if shows_old_owners(state) => change.most_held_before(row.id, total),
+        Some(change) if has_switched(state) => change.most_held_after(row.id, total),
+        _ => u64::MAX,
+    };
+    row.held.keys.min(most)
 }
 
 /// Returns whether keys have several copies, or do at either end of the change in progress.

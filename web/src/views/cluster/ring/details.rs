@@ -9,7 +9,7 @@ use yew::prelude::*;
 use super::panel::Props;
 use super::sidebar::{Find, describe};
 use crate::charts::figure::Entry;
-use crate::format::numbers::{bytes, percent, short_count, token};
+use crate::format::numbers::{bytes, percent, percent_of, token};
 use crate::format::text::{self, plural};
 use crate::picture::dots::Dots;
 use crate::picture::scene::{Change, Node, Scene};
@@ -57,30 +57,18 @@ pub(super) fn details(
                     { range_bounds(*range, &props.on_focus, on_move) }
                     <p>{ format!("{} of the ring, {}, {}", percent(*share), plural(load.keys, "key", "keys"), bytes(load.bytes)) }</p>
                 </div>
-                { key_list(hottest, on_find) }
+                { key_list(props, hottest, on_find) }
             </>
         },
-        (
-            Some(Inspection::Node {
-                node,
-                hottest,
-                tokens,
-                tokens_left_out,
-            }),
-            _,
-        ) => html! {
-            if let Some(node) = scene.node(*node) {
-                <div>
-                    <strong translate="no">{ node.title() }</strong>
-                    <p>{ format!("Holds {}. Owns {}.", scene.load_of(node), plural(tokens.len() as u64 + u64::from(*tokens_left_out), "range", "ranges")) }</p>
-                </div>
-                <ul class="chart-legend">{ for legend::entries(scene).iter().map(Entry::draw) }</ul>
-                { key_list(hottest, on_find) }
-            }
-        },
-        (_, Some(window)) => key_list(&window.keys, on_find),
+        (Some(Inspection::Node { hottest, .. }), _) => key_list(props, hottest, on_find),
+        (_, Some(window)) => key_list(props, &window.keys, on_find),
         _ if matches!(props.comparison, Some(Ok(_))) => Html::default(),
-        _ => overview(scene),
+        _ if scene.has_large_cards => {
+            html! { <p class="muted">{ "Select a node to break or change it." }</p> }
+        }
+        _ => {
+            html! { <><ul class="chart-legend">{ for legend::entries(scene).iter().map(Entry::draw) }</ul><p class="muted">{ HINT }</p></> }
+        }
     };
     html! {
         <div class="ownership-details">
@@ -197,6 +185,12 @@ fn heading(props: &Props, scene: &Scene, at: Token, has_key: bool, found: Option
         present_state(props, scene, at)
     } else if scene.dots.lost.contains(&at) {
         Some("is lost".to_owned())
+    } else if let Some(leftover) = scene.dots.all.iter().find(|dot| dot.token == at) {
+        let holders = leftover.replicas.iter().filter_map(|&id| scene.node(id));
+        let holders = text::list(holders.map(Node::title));
+        Some(format!(
+            "is deleted, but the delete has yet to reach {holders}"
+        ))
     } else {
         Some("is not stored".to_owned())
     };
@@ -243,15 +237,6 @@ fn range_bounds(range: TokenRange, on_focus: &Callback<Focus>, on_move: &Callbac
     }
 }
 
-fn overview(scene: &Scene) -> Html {
-    html! {
-        <>
-            <ul class="chart-legend">{ for legend::entries(scene).iter().map(Entry::draw) }</ul>
-            <p class="muted">{ if scene.has_large_cards { "Select a node to break or change it." } else { HINT } }</p>
-        </>
-    }
-}
-
 fn node_row(props: &Props, node: &Node) -> Html {
     let id = node.id;
     html! {
@@ -264,17 +249,17 @@ fn node_row(props: &Props, node: &Node) -> Html {
     }
 }
 
-fn key_list(keys: &[KeyLoad], on_find: &Find) -> Html {
+fn key_list(props: &Props, keys: &[KeyLoad], on_find: &Find) -> Html {
     let rows = keys.iter().take(KEYS_LISTED).map(|key| {
         let (name, target) = (text::key(&String::from_utf8_lossy(&key.key)), (key.token, Some(key.key.clone())));
         html! {
             <li>
                 <button type="button" class="ownership-row" title={name.clone()} onclick={on_find.reform(move |_| target.clone())}>
                     <bdi translate="no">{ name }</bdi>
-                    <span class="muted">{ short_count(key.requests) }</span>
+                    <span class="muted">{ percent_of(key.requests, props.cluster.requests) }</span>
                 </button>
             </li>
         }
     });
-    html! { if !keys.is_empty() { <div><h3>{ "Most requested keys here" }</h3><ol>{ for rows }</ol></div> } }
+    html! { if !keys.is_empty() { <div><h3>{ "Top keys here, by share of requests" }</h3><ol>{ for rows }</ol></div> } }
 }

@@ -30,6 +30,8 @@ pub(super) struct Cluster {
     pub keys: Option<KeyWindow>,
     /// The keys that the user has stored, the latest first.
     pub user_keys: Rc<Vec<UserKey>>,
+    /// The requests for all keys, by the key set's counts.
+    pub requests: u64,
     /// The most keys to draw by name.
     pub names_max: u64,
     pub is_sloppy: bool,

@@ -7,6 +7,7 @@ use crate::format::numbers::{bytes, count, percent, percent_of};
 use crate::format::text::plural;
 use crate::history::Change;
 use crate::history::actions::describe_all;
+use crate::views::cluster::nodes::current::has_switched;
 
 /// Returns the report of the last change. One that set N along with R and W is named after N.
 pub(crate) fn latest(state: &EngineState) -> Option<ChangeReport> {
@@ -16,6 +17,10 @@ pub(crate) fn latest(state: &EngineState) -> Option<ChangeReport> {
         && let Cause::Copies(copies) = change.after.cause
     {
         report.deed = UndoAction::Set(Setting::N, copies.into());
+    }
+    if has_switched(state) {
+        // The picture already has the keys on their new nodes.
+        report.ended.get_or_insert(state.now);
     }
     Some(report)
 }
@@ -75,7 +80,7 @@ pub(crate) fn data_loss(change: &ChangeReport) -> Option<String> {
 pub(crate) fn extra_traffic(change: &ChangeReport) -> Option<String> {
     (change.sent.keys > change.to_copy.keys).then(|| {
         format!(
-            "With repeats, in case a replica missed a write: {} copies ({}).",
+            "Several replicas send each key, in case one missed a write: {} copies ({}) in all.",
             count(change.sent.keys),
             bytes(change.sent.bytes)
         )
