@@ -58,6 +58,6 @@ test('a change, a crash and each tab', async ({ cluster, page }) => {
   await cluster.role('slider', 'Time').fill('700');
   await cluster.tab('Nodes');
   await cluster.click('Add node');
-  await cluster.playUntil(cluster.summary, /waiting for node-3|Adding node-10 transferred/);
+  await cluster.playUntil(cluster.summary, /waiting for node-3|All 10 nodes are up. The fullest/);
   await picture(page, 'branch');
 });

@@ -62,7 +62,7 @@ test(
     await press('Control+z');
     await expect(cluster.summary).toContainText('All 8 nodes');
     await press('Control+Shift+z', 'a', 'f');
-    await expect(cluster.summary).toContainText('Adding node-10 transferred');
+    await expect(cluster.result).toContainText('Adding node-10 changed');
     await cluster.role('button', 'node-2', cluster.table).press('Enter');
     await expect(cluster.role('button', 'All nodes')).toBeFocused();
     await press('Tab', 'Enter', 'Escape');

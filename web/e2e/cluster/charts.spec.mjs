@@ -14,12 +14,12 @@ test('time charts show the workload, rewind, and overlay a branch', { tag: '@lon
   const copies = cluster.role('figure', 'Copies per node');
   const reader = copies.getByRole('application');
   for (const key of ['Home', 'ArrowRight', 'Enter']) await reader.press(key);
-  await expect(copies.locator('.time-readout')).toHaveText(`${(1_000 * 3) / 8}`);
+  await expect(copies.locator('.time-readout')).toHaveText(`mean ${(1_000 * 3) / 8}`);
   await expect(cluster.clock).toHaveText('2.000 s');
   const charts = await cluster.timeline.getByRole('figure').count();
   await expect(cluster.timeline.locator('.chart-rule'), 'one crosshair').toHaveCount(charts);
   await cluster.click('Crash node-3');
-  const latency = cluster.role('figure', 'p50, p99');
+  const latency = cluster.role('figure', 'Latency');
   await expect(latency.locator('[data-marker="Crash node-3"]')).toHaveCount(1);
   await expect(latency.locator('[data-series="p99 latency (branch 1)"] .c-dashed')).toHaveCount(1);
 });

@@ -64,9 +64,10 @@ test('a blocked change names the node and offers the remedy', { tag: '@long' }, 
     Keys: '0',
     Planned: expect.stringMatching(/^\+3\d\d$/),
   });
-  await expect(cluster.report).toContainText('Copies to transfer');
+  await expect(cluster.report).toContainText('Data to transfer');
   await cluster.click('Restart node-3', cluster.summary);
-  await cluster.playUntil(cluster.summary, 'All 9 nodes are up. Adding node-9 transferred');
+  await cluster.playUntil(cluster.summary, 'All 9 nodes are up. The fullest');
+  await expect(cluster.result).toContainText('Adding node-9 changed');
 });
 
 test(
@@ -80,7 +81,7 @@ test(
     await expect(cluster.row('node-5')).toContainText('dead');
     await expect(page.locator('[data-node=node-5]')).toHaveAttribute('data-status', 'dead');
     await cluster.click('Restart node-3', cluster.summary);
-    await cluster.playUntil(cluster.summary, 'All 7 nodes are up. Removing node-5 transferred');
+    await cluster.playUntil(cluster.summary, 'All 7 nodes are up. The fullest');
     await expect(cluster.row('node-5')).toContainText('removed');
   },
 );

@@ -27,8 +27,8 @@ test('keys, copies and moves match an independent count', async ({ cluster }) =>
   const weights = { ...equalNodes(8), big: 2.5 };
   const after = await expectCounts(cluster, weights);
   const moved = countKeys(after, ([primary], index) => primary !== before[index].replicas[0]);
-  await expect(cluster.summary).toContainText(`It changed the primary of ${moved} keys`);
-  await expect(cluster.report).toContainText(`Copies transferred${countKeys(after, (nodes) => nodes.includes('big'))}`);
+  await expect(cluster.result).toContainText(`changed the primary of ${moved} keys`);
+  await expect(cluster.result).toContainText(`${countKeys(after, (nodes) => nodes.includes('big'))} copies moved`);
   expect(await cluster.total('Change')).toBe(0);
 
   await cluster.click('Remove node-3');
@@ -50,7 +50,7 @@ test('changes queue, finish in order, and can be undone and redone', async ({ cl
   await expect(cluster.summary).toContainText('Queued: Reweight node-2 to 2, and 1 more.');
   await expect(cluster.selected.getByTitle('Queued behind')).toHaveCount(2);
   await cluster.finish();
-  await expect(cluster.summary).toContainText('Changing the zone of node-2 transferred no copies');
+  await expect(cluster.result).toContainText('Changing the zone of node-2 copied nothing');
   await cluster.click('All nodes');
   await cluster.click('Layout');
   expect((await cluster.rows())[1]).toMatchObject({ Zone: 'east', Weight: '2', 'Virtual nodes': '512' });
@@ -99,7 +99,7 @@ test('invalid edits are refused beside their field, and names stay text', { tag:
   await expect(cluster.field('Weight')).toHaveValue('1');
   await cluster.click('All nodes');
   await cluster.add({ name: '<b>bold</b>' });
-  await expect(cluster.summary).toContainText('Adding <b>bold</b>');
+  await expect(cluster.result).toContainText('Adding <b>bold</b>');
 });
 
 test('the table scrolls through 1,000 nodes, and one more is refused', { tag: '@long' }, async ({ cluster, page }) => {

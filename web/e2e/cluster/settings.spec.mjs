@@ -12,7 +12,7 @@ test('raising N makes copies, up to the number of nodes', async ({ cluster }) =>
   await cluster.enter('n', '8');
   await expect(cluster.role('group', 'n')).toContainText('still 3');
   await cluster.finish();
-  await expect(cluster.summary).toContainText('Going to 8 copies of each key transferred 2,000 copies.');
+  await expect(cluster.result).toContainText('2,000 copies made');
   await expect(cluster.role('group', 'n')).toContainText('5 in effect');
   await expect(cluster.controls).toContainText('R + W = 4 ≤ N = 5: a read may miss the latest write');
   expect(await cluster.total('Copies')).toBe(5_000);

@@ -35,7 +35,7 @@ test('typing and dragging are not disturbed while time runs', { tag: '@long' }, 
   await cluster.open({ rate: 5, seconds: 2, paused: false });
   await cluster.click('Add with options');
   await cluster.field('Name').pressSequentially('spare\n', { delay: 100 });
-  await expect(cluster.summary).toContainText('Adding spare transferred');
+  await expect(cluster.result).toContainText('Adding spare changed');
   await cluster.tab('Traffic');
   await drag('Request rate', 0);
   await expect(cluster.summary).toContainText('Requests/s0');

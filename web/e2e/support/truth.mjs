@@ -28,7 +28,9 @@ export async function expectTruthful(cluster) {
   if (!(await cluster.table.isVisible())) return undefined;
   /** @type {Record<string, string>[]} */
   const rows = (await cluster.rows()).filter((row) => row.Status !== 'removed');
-  if (!('Copies' in rows[0])) return undefined;
+  if (!('Keys' in rows[0])) return undefined;
+  // The table has no column of copies while each key has only one.
+  for (const row of rows) row.Copies ??= row.Keys;
   const summary = cluster.page.locator('.summary-text');
   const [text, classes] = [(await summary.textContent()) ?? '', await summary.getAttribute('class')];
   const status = (await summary.locator('[aria-live]').textContent()) ?? '';

@@ -3,6 +3,7 @@
 use super::dots::{Look, Replica};
 use super::key_state::Outage;
 use super::layout::Layout;
+use super::pin::next_node;
 use super::scene::{Change, Presence, Scene};
 use crate::charts::Colour;
 use crate::charts::figure::Entry;
@@ -114,7 +115,13 @@ pub(crate) fn cards(scene: &Scene) -> Option<String> {
 /// Returns the line below the picture: what a dot stands for, and how many have moved.
 pub(crate) fn caption(scene: &Scene, layout: &Layout) -> String {
     if scene.named_keys().is_some() {
-        return "Every key in view, and the range that it hashes into.".to_owned();
+        return match scene.pin.as_ref().and_then(|pin| next_node(scene, pin)) {
+            Some((node, None)) => format!(
+                "Every key in view. The selected key’s owner, {}, is further clockwise.",
+                node.name
+            ),
+            _ => "Every key in view, and the range that it hashes into.".to_owned(),
+        };
     }
     if let Some(cards) = cards(scene) {
         return cards;

@@ -4,9 +4,10 @@
 use ringlab_core::ring::NodeId;
 use yew::{Html, html};
 
+use super::columns::{disc, node_style};
 use super::layout::{Layout, distance};
 use super::markers::marked;
-use super::scene::{Change, Pin, Scene};
+use super::scene::{Change, Node, Pin, Scene};
 use super::walk::Walk;
 use crate::charts::geometry::{Path, Point, circle, polyline};
 use crate::charts::labels::{label, width_of};
@@ -14,6 +15,9 @@ use crate::spans::position;
 
 /// The straight pieces of a walk round the whole ring.
 const WALK_SIDES: f64 = 160.0;
+/// The offset of the middle of the gap between a zoomed window's ends.
+const BEYOND_WINDOW: f64 = 1.026;
+const OWNER_RADIUS: f64 = 11.0;
 
 /// `names_roles` is whether there is room to say which replica is the primary.
 pub(super) fn pin(scene: &Scene, layout: &Layout, names_roles: bool) -> Option<Html> {
@@ -28,6 +32,7 @@ pub(super) fn pin(scene: &Scene, layout: &Layout, names_roles: bool) -> Option<H
     Some(html! {
         <g key={pin.token.0} data-layer="pin">
             if scene.window.is_whole() && !pin.replicas.is_empty() { { walk(scene, layout, pin) } }
+            if !scene.window.is_whole() { { owner(scene, layout, pin, offset) } }
             if scene.has_markers() {
                 { to_replicas(scene, layout, None, &pin.replicas) }
                 { circle("o-key", layout.on_band(offset), 6.0) }
@@ -46,11 +51,7 @@ fn walk(scene: &Scene, layout: &Layout, pin: &Pin) -> Html {
     let start = position(pin.token);
     let Walk { stops, .. } = Walk::new(scene, pin);
     let length = stops.iter().map(|stop| stop.0 - start).fold(0.0, f64::max);
-    let sides = (length * WALK_SIDES).ceil().max(1.0);
-    let mut path = Path::default();
-    path.line(
-        (0..=sides as u32).map(|side| layout.on_band(start + length * f64::from(side) / sides)),
-    );
+    let path = along_band(layout, start, length);
     let radius = if scene.has_markers() {
         layout.marker_radius(scene)
     } else {
@@ -73,6 +74,38 @@ fn walk(scene: &Scene, layout: &Layout, pin: &Pin) -> Html {
         }
     });
     html! { <g data-layer="walk"><path class="o-walk o-walking" pathLength="1" d={path.into_data()} />{ for stops }</g> }
+}
+
+/// Returns the first node clockwise from the pin, and its offset in the window unless it is beyond it.
+pub(super) fn next_node<'a>(scene: &'a Scene, pin: &Pin) -> Option<(&'a Node, Option<f64>)> {
+    let start = position(pin.token);
+    let (point, id) = scene.ranges.points_from(start).next()?;
+    let offset = scene.window.offset_of(start)? + (point - start) / scene.window.width;
+    Some((scene.node(id)?, (offset <= 1.0).then_some(offset)))
+}
+
+/// Follows a zoomed ring from the pin, which is at `start`, to the next node. That is often thousands of
+/// keys away, and is then drawn in the gap after the window's end.
+fn owner(scene: &Scene, layout: &Layout, pin: &Pin, start: f64) -> Option<Html> {
+    let (node, offset) = next_node(scene, pin)?;
+    let end = offset.unwrap_or(BEYOND_WINDOW);
+    let at = layout.on_band(end);
+    Some(html! {
+        <g data-layer="owner" style={node_style(node.id)} data-marker={node.name.clone()}>
+            { along_band(layout, start, end - start).draw("o-walk") }
+            { circle("o-backing", at, OWNER_RADIUS + 2.0) }
+            { disc(scene, node, at, OWNER_RADIUS) }
+        </g>
+    })
+}
+
+fn along_band(layout: &Layout, start: f64, length: f64) -> Path {
+    let sides = (length * WALK_SIDES).ceil().max(1.0);
+    let mut path = Path::default();
+    path.line(
+        (0..=sides as u32).map(|side| layout.on_band(start + length * f64::from(side) / sides)),
+    );
+    path
 }
 
 /// Writes each replica's role under its own column, if the word fits there.

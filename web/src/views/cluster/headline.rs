@@ -59,11 +59,11 @@ fn sentences(
         screen,
     } = panel;
     let frame = &state.frame;
-    // The history states the cost of a change, which leaves this line to the balance.
-    let change = if screen.has(Part::Overview) {
-        None
-    } else {
+    // Elsewhere the result states the cost of a change, which leaves this line to the balance.
+    let change = if screen.has(Part::Guide) {
         change::latest(state)
+    } else {
+        None
     };
     let change = change.as_ref();
     let tone = health::tone(&frame.health, &frame.impairments);
@@ -97,7 +97,8 @@ fn sentences(
     if screen.has(Part::Vitals) && frame.health.down.is_empty() && !has_large_cards(state) {
         details.extend(match frame.workload.skew {
             Skew::Dataset => {
-                balance::busiest(table, change.and_then(|change| change.hottest.as_ref()))
+                let hottest = state.change.get().and_then(|it| it.hottest.as_ref());
+                balance::busiest(table, hottest)
             }
             _ => balance::busiest_measured(&name, &frame.served),
         });

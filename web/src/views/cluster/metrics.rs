@@ -22,7 +22,8 @@ const LINEAR_LATENCY_MAX: f64 = 0.1;
 /// The relative change below which a line counts as flat.
 const VARIATION_MIN: f64 = 0.05;
 
-type Line = (&'static str, Colour, fn(&Sample) -> f64);
+/// A line's name, the word for it beside the chart's title, its colour and its value.
+type Line = (&'static str, &'static str, Colour, fn(&Sample) -> f64);
 
 struct Metric {
     title: &'static str,
@@ -60,7 +61,7 @@ const KEYS: Metric = Metric {
     title: "Copies per node",
     unit: Unit::Count,
     shown: Shown::IfVarying,
-    lines: &[("Mean", Colour::Accent, |sample| sample.keys_mean)],
+    lines: &[("Mean", "mean", Colour::Accent, |sample| sample.keys_mean)],
 };
 
 const OTHERS: [Metric; 5] = [
@@ -68,29 +69,35 @@ const OTHERS: [Metric; 5] = [
         title: "Requests/s",
         unit: Unit::Count,
         shown: Shown::IfVarying,
-        lines: &[("Succeeded", Colour::Good, |sample| rate(sample.ok, sample))],
+        lines: &[("Succeeded", "succeeded", Colour::Good, |sample| {
+            rate(sample.ok, sample)
+        })],
     },
     Metric {
         title: "Errors/s",
         unit: Unit::Count,
         shown: Shown::IfNonzero,
         lines: &[
-            ("Failed", Colour::Bad, |sample| rate(sample.errors, sample)),
-            ("Stale reads", Colour::Warn, |sample| {
+            ("Failed", "failed", Colour::Bad, |sample| {
+                rate(sample.errors, sample)
+            }),
+            ("Stale reads", "stale", Colour::Warn, |sample| {
                 rate(sample.stale_reads, sample)
             }),
-            ("Missing reads", Colour::Series(3), |sample| {
+            ("Missing reads", "missing", Colour::Series(3), |sample| {
                 rate(sample.missing_reads, sample)
             }),
         ],
     },
     Metric {
-        title: "p50, p99",
+        title: "Latency",
         unit: Unit::Seconds,
         shown: Shown::Always,
         lines: &[
-            ("p50 latency", Colour::Accent, |sample| latency(sample.p50)),
-            ("p99 latency", Colour::Series(1), |sample| {
+            ("p50 latency", "median", Colour::Accent, |sample| {
+                latency(sample.p50)
+            }),
+            ("p99 latency", "p99", Colour::Series(1), |sample| {
                 latency(sample.p99)
             }),
         ],
@@ -99,17 +106,17 @@ const OTHERS: [Metric; 5] = [
         title: "Hints",
         unit: Unit::Count,
         shown: Shown::IfNonzero,
-        lines: &[("Held", Colour::Warn, |sample| sample.hints as f64)],
+        lines: &[("Held", "held", Colour::Warn, |sample| sample.hints as f64)],
     },
     Metric {
         title: "Transferred/s",
         unit: Unit::Bytes,
         shown: Shown::IfNonzero,
         lines: &[
-            ("Membership changes", Colour::Accent, |sample| {
+            ("Membership changes", "moves", Colour::Accent, |sample| {
                 rate(sample.bytes_moved, sample)
             }),
-            ("Hints and repair", Colour::Warn, |sample| {
+            ("Hints and repair", "repairs", Colour::Warn, |sample| {
                 rate(sample.bytes_repaired, sample)
             }),
         ],
@@ -166,9 +173,7 @@ pub(crate) fn TimeCharts(props: &Props) -> Html {
     let cursor = props.cursor.map(seconds);
     let crosshair = use_state_eq(|| None);
     let on_read = use_callback(crosshair.setter(), |at, crosshair| crosshair.set(at));
-    let current = samples
-        .iter()
-        .rfind(|sample| crosshair.or(cursor).is_none_or(|now| end_of(sample) <= now));
+    let pointed = crosshair.and_then(|at| samples.iter().rfind(|sample| end_of(sample) <= at));
     let on_pick = props
         .on_seek
         .reform(|seconds: f64| Instant((seconds * 1e6).round() as u64));
@@ -185,9 +190,6 @@ pub(crate) fn TimeCharts(props: &Props) -> Html {
         if !metric.shown.applies(&series) {
             return None;
         }
-        let values = metric.lines.iter().map(|&(name, colour, value)| html! {
-            <span title={name} style={format!("border-color: {}", colour.css())}>{ metric.unit.format(current.map_or(f64::NAN, value)) }</span>
-        });
         // On a linear axis, one timeout would flatten all other latencies.
         let log = metric.unit == Unit::Seconds
             && series
@@ -200,7 +202,7 @@ pub(crate) fn TimeCharts(props: &Props) -> Html {
             min: (metric.title == KEYS.title).then(|| floor_of(&series)),
             ..Axis::new("", metric.unit)
         };
-        let readout = Some(html! { <span class="time-readout">{ for values }</span> });
+        let readout = Some(readout(metric, pointed));
         Some(
             html! { <LineChart key={metric.title} title={metric.title} {series} x={x.clone()} {y} markers={markers.clone()} {cursor} crosshair={*crosshair} on_read={on_read.clone()} on_pick={on_pick.clone()} height={108.0} {readout} /> },
         )
@@ -219,6 +221,21 @@ pub(crate) fn TimeCharts(props: &Props) -> Html {
             }
         </div>
     }
+}
+
+/// Names a chart's lines, and gives their values in the sample that is `pointed` at. The present values
+/// are beside the headline.
+fn readout(metric: &Metric, pointed: Option<&Sample>) -> Html {
+    let entries = metric.lines.iter().map(|&(name, word, colour, value)| {
+        let text = match pointed {
+            Some(sample) => format!("{word} {}", metric.unit.format(value(sample))),
+            // The title says what a single line is.
+            None if metric.lines.len() == 1 => String::new(),
+            None => word.to_owned(),
+        };
+        html! { <span title={name} style={format!("border-color: {}", colour.css())}>{ text }</span> }
+    });
+    html! { <span class="time-readout">{ for entries }</span> }
 }
 
 /// Returns a value a little below every line and band.
@@ -257,7 +274,7 @@ fn lines(metric: &Metric, samples: &[Sample]) -> Vec<Series> {
     metric
         .lines
         .iter()
-        .map(|&(name, colour, value)| Series::new(name, colour, points(samples, value)))
+        .map(|&(name, _, colour, value)| Series::new(name, colour, points(samples, value)))
         .collect()
 }
 

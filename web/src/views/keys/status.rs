@@ -20,17 +20,26 @@ pub(crate) fn current(shared: &Shared) -> String {
         return "This cluster started without keys.".to_owned();
     }
     let source = match &spec.keys {
-        KeySource::Sample => "the sample of npm package names",
-        small if *small == KeySource::small_sample() => "the sample of npm package names",
         KeySource::Generated(_) => "the generator",
-        KeySource::Own { label, .. } => label,
+        KeySource::Own { label, .. } if !uses_sample(shared) => label,
+        KeySource::Own { .. } | KeySource::Sample => "the sample of npm package names",
     };
     format!("Using {} from {source}.", plural(keys, "key", "keys"))
+}
+
+fn uses_sample(shared: &Shared) -> bool {
+    let spec = shared.spec.as_ref();
+    spec.is_some_and(|spec| {
+        spec.keys == KeySource::Sample || spec.keys == KeySource::small_sample()
+    })
 }
 
 pub(super) fn view(shared: &Shared, engine: &EngineHandle) -> Html {
     let outcome = match (&shared.loading, shared.report.as_deref()) {
         (Some(state), _) => progress(state, engine.clone()),
+        (_, None | Some(LoadOutcome::Loaded(_))) if uses_sample(shared) => html! {
+            <p class="muted">{ "A package’s downloads in one month count as the requests for its key." }</p>
+        },
         (_, Some(LoadOutcome::Loaded(report))) if is_in_use(report, shared) => rows(report),
         (_, Some(LoadOutcome::Failed { label, reason })) => {
             let label = if label.is_empty() {

@@ -1,4 +1,5 @@
-//! The figures below the node table: the cost of the last change, or else the balance.
+//! The figures below the node table: what the last change cost besides the keys that its result
+//! counts, or else the balance.
 
 use ringlab_core::keyspace::Imbalance;
 use ringlab_sim::engine::protocol::{ChangeReport, NodeTable};
@@ -9,9 +10,8 @@ use crate::engine::nodes::present;
 use crate::engine::state::EngineState;
 use crate::format::numbers::{bytes, count, percent, percent_of};
 use crate::format::text::plural;
-use crate::history::Change;
 use crate::history::actions::describe;
-use crate::ui::widgets::{Stat, Tone};
+use crate::ui::widgets::Stat;
 use crate::views::cluster::summary::change::{extra_traffic, latest};
 
 /// With more nodes than this, the report starts collapsed to leave room for the table.
@@ -20,7 +20,6 @@ const EXPANDED_NODES_MAX: usize = 12;
 pub(super) fn report(table: &NodeTable, state: &EngineState) -> Html {
     let change = latest(state);
     let change = change.as_ref();
-    let peaks = Change::last_of_layout(state.entries()).and_then(Change::peaks);
     let nodes = present(table).count();
     let virtual_nodes = present(table).map(|row| u64::from(row.virtual_nodes)).sum();
     let totals = [
@@ -34,7 +33,7 @@ pub(super) fn report(table: &NodeTable, state: &EngineState) -> Html {
                 if change.is_some_and(|change| change.ended.is_none()) { { " " }<small class="badge neutral">{ "planned" }</small> }
                 <span>{ totals.join(" · ") }</span>
             </summary>
-            { change.map_or_else(|| balance(table), |change| cost(change, peaks, is_measured(state).then_some(&table.requests))) }
+            { change.map_or_else(|| balance(table), |change| cost(change, is_measured(state).then_some(&table.requests))) }
         </details>
     }
 }
@@ -43,41 +42,38 @@ fn balance(table: &NodeTable) -> Html {
     let held = Imbalance::of(present(table).map(|row| (row.held.keys, row.weight)));
     html! {
         <dl class="stats">
-            <Stat label="Peak requests" value={format!("{:.2}×", table.requests.max_over_mean)} note="fair share" />
-            <Stat label="Key spread" value={percent(held.coefficient_of_variation)} note="std dev / mean" />
-            <Stat label="Data" value={bytes(table.total.bytes)} note="before replication" />
+            { busiest(&table.requests, None) }
+            <Stat label="Keys per node vary by" value={percent(held.coefficient_of_variation)} note="standard deviation" />
+            <Stat label="Data" value={bytes(table.total.bytes)} note="one copy of each key" />
         </dl>
     }
 }
 
+fn busiest(requests: &Imbalance, before: Option<&Imbalance>) -> Html {
+    let mut note = "its share of requests".to_owned();
+    note.extend(before.map(|before| format!(", was {:.2}×", before.max_over_mean)));
+    html! { <Stat label="Busiest node" value={format!("{:.2}×", requests.max_over_mean)} {note} /> }
+}
+
 /// `measured` is the imbalance of the actual traffic, if that ignores the key set's request counts.
-fn cost(change: &ChangeReport, peaks: Option<(f64, f64)>, measured: Option<&Imbalance>) -> Html {
-    let peak = |label: &'static str, (before, after): (f64, f64)| {
-        html! {
-            <Stat {label} value={format!("{after:.2}×")} note={format!("was {before:.2}×")} />
-        }
+fn cost(change: &ChangeReport, measured: Option<&Imbalance>) -> Html {
+    let transferred = match change.ended {
+        Some(_) => "Data transferred",
+        None => "Data to transfer",
     };
-    let traffic = match measured {
-        Some(_) => "keys".to_owned(),
-        None => format!(
-            "keys, {} of requests",
-            percent_of(change.moved.requests, change.total.requests)
-        ),
-    };
+    let (requests_before, requests_after) = &change.requests;
     html! {
         <>
             <dl class="stats">
-                <Stat label={if change.ended.is_some() { "Copies transferred" } else { "Copies to transfer" }} value={count(change.to_copy.keys)} note={bytes(change.to_copy.bytes)} />
-                <Stat label="Change primary" value={count(change.moved.keys)} note={traffic} />
-                <Stat label="Rerouted" value={count(change.rerouted.keys)} note="had a copy" />
-                if change.lost.keys > 0 {
-                    <Stat label="Lost" value={count(change.lost.keys)} note="no copy left" tone={Tone::Bad} />
+                <Stat label={transferred} value={bytes(change.to_copy.bytes)} />
+                if change.rerouted.keys > 0 {
+                    <Stat label="Copies promoted" value={count(change.rerouted.keys)} note="to primary, in place" />
                 }
-                { peaks.map(|peaks| peak("Fullest node", peaks)) }
                 if let Some(measured) = measured {
-                    <Stat label="Peak requests" value={format!("{:.2}×", measured.max_over_mean)} note="measured" />
+                    { busiest(measured, None) }
                 } else {
-                    { peak("Peak requests", (change.requests.0.max_over_mean, change.requests.1.max_over_mean)) }
+                    <Stat label="Requests rerouted" value={percent_of(change.moved.requests, change.total.requests)} note="to a new primary" />
+                    { busiest(requests_after, Some(requests_before)) }
                 }
             </dl>
             if let Some(note) = extra_traffic(change) {

@@ -96,12 +96,11 @@ fn cell(column: Column, props: &Props, dispatch: &Dispatch) -> Html {
         Column::Zone => {
             html! { <td><span class="clipped" translate="no">{ row.zone.as_str() }</span></td> }
         }
-        Column::Held if props.copies.is_some() => keys_cell(row.held.keys, copies, scale),
+        Column::Held => keys_cell(row.held.keys, copies, scale),
         Column::Keys if props.copies.is_some() => number(count(primaries)),
         Column::Keys => keys_cell(primaries, copies, scale),
         Column::Delta => number(signed(copies.before, copies.after)),
         Column::Requests => number(percent_of(row.primary.requests, scale.total.requests)),
-        Column::Held => number(count(row.held.keys)),
         Column::Weight => number(row.weight.to_string()),
         Column::VirtualNodes => number(count(row.virtual_nodes.into())),
         Column::Share => number(percent(row.share)),

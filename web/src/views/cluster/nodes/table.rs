@@ -30,8 +30,8 @@ impl Columns {
         match self {
             Self::Load if has_copies && is_changed => &[Node, Status, Held, Delta, Keys, Requests],
             Self::Load if has_copies => &[Node, Status, Held, Keys, Requests],
-            Self::Load if is_changed => &[Node, Status, Keys, Delta, Requests, Held],
-            Self::Load => &[Node, Status, Keys, Requests, Held],
+            Self::Load if is_changed => &[Node, Status, Keys, Delta, Requests],
+            Self::Load => &[Node, Status, Keys, Requests],
             Self::Layout => &[Node, Zone, Weight, VirtualNodes, Share, Bytes],
         }
     }

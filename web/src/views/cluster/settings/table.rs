@@ -98,7 +98,7 @@ fn SettingRow(props: &RowProps) -> Html {
     }
 }
 
-/// Renders the value in use if it differs from the requested one, or else when it took effect.
+/// Renders the value in use if it differs from the requested one, or else whether it has changed.
 fn state(props: &RowProps) -> Html {
     let SettingState {
         requested,
@@ -111,8 +111,8 @@ fn state(props: &RowProps) -> Html {
             <span class="badge warn">{ text::still(&value_text(props.parameter, value)) }</span>
         } else if let Some(size) = props.effective.filter(|&size| u64::from(size) < value) {
             <span class="badge warn">{ text::effective(size) }</span>
-        } else {
-            { text::since(props.parameter, since) }
+        } else if since > 0 {
+            { "changed in this run" }
         }
     }
 }

@@ -1,7 +1,6 @@
 //! User-facing text of the settings panel.
 
 use ringlab_core::store::model::config::Parameter;
-use ringlab_core::store::model::settings::Setting;
 
 /// The heading of each group, and the first setting of each run of the table that belongs to it. A
 /// new setting joins the run before it.
@@ -17,19 +16,6 @@ pub static GROUPS: [(&str, &[Parameter]); 7] = [
     ("Hints and tombstones", &[Parameter::HINTS_MAX]),
     ("Disk", &[Parameter::FILTER_ONE_IN]),
 ];
-
-/// Formats the layout version or epoch in which a setting took effect.
-#[must_use]
-pub fn since(parameter: Parameter, since: u64) -> String {
-    match (
-        parameter.setting().is_some_and(Setting::is_layout_setting),
-        since,
-    ) {
-        (_, 0) => String::new(),
-        (true, version) => format!("since layout {version}"),
-        (false, epoch) => format!("since epoch {epoch}"),
-    }
-}
 
 /// Formats an old value that is still in use.
 #[must_use]
