@@ -4,6 +4,8 @@ mod limits;
 mod updates;
 mod shared;
 mod write_log;
+mod scheduler;
+mod shards;
 
 use std::collections::BTreeMap;
 
@@ -15,6 +17,8 @@ use ringlab_core::store::api::{
 };
 
 pub use self::limits::{KeyLimit, Limit, Permit, Refusals, Usage, share_of};
+pub use self::scheduler::Scheduler;
+pub use self::shards::run_by_shard;
 pub use self::shared::Shared;
 pub(crate) use self::write_log::{WriteLog, Writes};
 use crate::api_error::ApiResult;

@@ -34,6 +34,7 @@
 //! |---|---|
 //! | `database` | the public handle, and the thread behind it |
 //! | [`offline`] | exports the directories of stopped nodes |
+//! | `backup` | exports and imports while the store runs |
 //! | `store` | the choice between [`valkey`] and `cluster` |
 //! | `cluster` | Ringlab's store: the data directory, its nodes and their administration |
 //! | `peer` | the network between processes, if each runs one node |
@@ -43,6 +44,8 @@
 
 mod database;
 pub mod offline;
+#[doc(hidden)]
+pub mod backup;
 #[doc(hidden)]
 pub mod store;
 #[cfg(feature = "valkey")]

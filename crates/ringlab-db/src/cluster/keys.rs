@@ -114,7 +114,7 @@ impl Cluster {
 
     /// Returns whether an acknowledged write without a context keeps the failed writes before it from
     /// taking effect, if they all have this `w`.
-    pub fn fences_failed_writes(&self, w: Option<u32>) -> bool {
+    pub(crate) fn fences_failed_writes(&self, w: Option<u32>) -> bool {
         let view = self.view();
         let placement = view.layout.placement();
         let sizes = placement.sizes.limited_to(placement.ring.storage_nodes());

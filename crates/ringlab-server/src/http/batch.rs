@@ -10,7 +10,7 @@ use ringlab_client::{Batch, BatchResults, OperationKind, OperationResult};
 use ringlab_core::store::api::batch::{BYTES_MAX, OPERATIONS_MAX, ResponseSize};
 use ringlab_core::store::api::{Arguments, Operation, Quorum, Reply, Written};
 use ringlab_core::store::protocol::RequestKind;
-use ringlab_db::backend::{Shard, largest_value};
+use ringlab_db::backend::{Scheduler, Shard, largest_value, run_by_shard};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use tokio::time::Instant;
@@ -20,8 +20,6 @@ use super::body::{Reservation, User};
 use super::encoding::{decode_value, encode_result, from_json, to_json, unescape};
 use super::keys::json_response;
 use super::query::{Query, QuorumParams};
-use super::scheduler::Scheduler;
-use super::shards::run_by_shard;
 use super::{App, AppState, Routes};
 use crate::http_error::{ApiResult, Code, HttpResult};
 

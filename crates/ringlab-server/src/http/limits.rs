@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use ringlab_core::ring::hash::token;
 use ringlab_core::store::api::REQUESTS_MAX;
-use ringlab_db::backend::{Backend, KeyLimit, Limit, Permit, Shard, Usage, WHOLE_STORE, share_of};
+use ringlab_db::backend::{
+    Backend, KeyLimit, Limit, Permit, Scheduler, Shard, Usage, WHOLE_STORE, share_of,
+};
 
 use super::body::UNCOUNTED_BYTES;
-use super::scheduler::Scheduler;
 use crate::Config;
 use crate::access::Permission;
 use crate::http_error::ApiResult;

@@ -73,6 +73,7 @@ const CRATES: &[(&str, &[&str])] = &[
             "cluster",
             "valkey",
             "store",
+            "backup",
             "offline",
             "database",
         ],

@@ -10,20 +10,13 @@ use axum::http::{Uri, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
-use ringlab_core::store::api::{Entry, Object, Scan};
-use ringlab_core::store::backup::{header, record, trailer};
+use ringlab_core::store::api::Scan;
+use ringlab_db::backup::Export;
 
-use super::with_retries;
 use crate::http::query::Query;
 use crate::http::{App, AppState, Download};
 use crate::http_error::{ApiResult, ErrorBody, HttpResult};
 use crate::workers::offload;
-
-struct Export {
-    app: Arc<App>,
-    scan: Scan,
-    keys: u64,
-}
 
 /// Export keys
 ///
@@ -38,42 +31,28 @@ struct Export {
 pub(super) async fn export_keys(State(app): AppState, uri: Uri) -> HttpResult<Response> {
     let query = Query::parse(&uri, &["prefix", "r"])?;
     let scan = Scan::new(query.bytes("prefix")?.unwrap_or_default(), query.quorum()?);
-    let header = header(app.backend.estimated_keys());
     // Until the response starts, a failure can still have its own status.
-    let (first, rest) = Export { app, scan, keys: 0 }.next_page().await?;
-    let rest = stream::unfold(rest, |export| async {
-        let page = offload(export?.next_page()).await;
-        Some(page.unwrap_or_else(|error| ((ErrorBody::from(error).to_json() + "\n").into(), None)))
-    });
-    let chunks = stream::iter([header.into(), first]).chain(rest);
+    let (first, rest) = next_page(app.clone(), Export::new(scan)).await?;
+    let rest =
+        stream::unfold(rest, move |export| {
+            let app = app.clone();
+            async {
+                let page = offload(next_page(app, export?)).await;
+                Some(page.unwrap_or_else(|error| {
+                    ((ErrorBody::from(error).to_json() + "\n").into(), None)
+                }))
+            }
+        });
+    let chunks = stream::iter([first]).chain(rest);
     let body = Body::from_stream(chunks.map(Ok::<Bytes, Infallible>));
     let headers = [(header::CONTENT_TYPE, "application/x-ndjson")];
     Ok((Extension(Download), headers, body).into_response())
 }
 
-impl Export {
-    /// Returns the next lines, and the export itself unless they are the last.
-    async fn next_page(mut self) -> ApiResult<(Bytes, Option<Self>)> {
-        let (page, reservation) = with_retries(|| async {
-            let page = self.app.backend.scan(&self.scan).await?;
-            let bytes = |entry: &Entry| entry.key.len() + Object::json_bytes(&entry.objects);
-            let reservation = self
-                .app
-                .buffers
-                .reserve(page.entries.iter().map(bytes).sum())?;
-            Ok((page, reservation))
-        })
-        .await?;
-        let mut lines = Vec::new();
-        for entry in page.entries {
-            lines.extend(record(&entry)?);
-            self.keys += 1;
-        }
-        let has_more = page.cursor.is_some();
-        if !has_more {
-            lines.extend(trailer(self.keys));
-        }
-        self.scan.cursor = page.cursor;
-        Ok((reservation.attach(lines), has_more.then_some(self)))
-    }
+/// Returns the next lines, and the export itself unless they are the last.
+async fn next_page(app: Arc<App>, mut export: Export) -> ApiResult<(Bytes, Option<Export>)> {
+    let reserve = |bytes| app.buffers.reserve(bytes);
+    let (lines, reservation) = export.next_page(&*app.backend, reserve).await?;
+    let rest = (!export.is_finished()).then_some(export);
+    Ok((reservation.attach(lines), rest))
 }

@@ -2,11 +2,11 @@
 
 use std::cell::{Cell, RefCell};
 
-use ringlab_db::backend::WHOLE_STORE;
 use tokio::task::yield_now;
 
 use super::*;
-use crate::http_error::Code;
+use crate::api_error::Code;
+use crate::backend::WHOLE_STORE;
 
 const DISTINCT: [&[u8]; 8] = [b"a", b"b", b"c", b"d", b"e", b"f", b"g", b"h"];
 

@@ -11,10 +11,10 @@ use std::time::{self, Duration};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use ringlab_core::store::api::batch::group_by_key;
-use ringlab_db::backend::{KeyLimit, Permit, Shard, Usage};
 use tokio::time::{Instant, timeout_at};
 
-use crate::http_error::ApiResult;
+use super::{KeyLimit, Permit, Shard, Usage};
+use crate::api_error::ApiResult;
 
 /// How many full groups fit in the slots. While one waits for a sync, the nodes work on the others.
 const GROUPS_IN_FLIGHT: usize = 4;
@@ -23,7 +23,7 @@ const GROUPS_IN_FLIGHT: usize = 4;
 const SINGLE_REQUEST_PRIORITY: Duration = Duration::from_millis(250);
 const OUT_OF_TIME: &str = "the batch ran out of time before this operation started; send it again";
 
-pub(super) struct Scheduler {
+pub struct Scheduler {
     slots: KeyLimit,
     group_slots: usize,
     created: time::Instant,
@@ -32,7 +32,7 @@ pub(super) struct Scheduler {
 }
 
 impl Scheduler {
-    pub(super) fn new(name: &'static str, slots: usize) -> Self {
+    pub fn new(name: &'static str, slots: usize) -> Self {
         Self {
             slots: KeyLimit::new(name, slots, OUT_OF_TIME),
             group_slots: slots.div_ceil(GROUPS_IN_FLIGHT),
@@ -41,12 +41,12 @@ impl Scheduler {
         }
     }
 
-    pub(super) fn usage(&self) -> Usage {
+    pub fn usage(&self) -> Usage {
         self.slots.usage()
     }
 
     /// Records that a request for a single key arrived at `now`.
-    pub(super) fn note_single_request(&self, now: time::Instant) {
+    pub fn note_single_request(&self, now: time::Instant) {
         let resumes = self.millis_at(now + SINGLE_REQUEST_PRIORITY);
         self.sharing_resumes_ms.store(resumes, Relaxed);
     }
@@ -61,7 +61,7 @@ impl Scheduler {
     /// Operations on equal keys run one after another, in order. One that has not started by the
     /// `deadline` fails without effect. One that has started is never cancelled, because its
     /// outcome would be lost.
-    pub(super) async fn run<T, F: Future<Output = Vec<ApiResult<T>>>>(
+    pub async fn run<T, F: Future<Output = Vec<ApiResult<T>>>>(
         &self,
         shard: Shard,
         keys: &[&[u8]],

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
 use ringlab_core::store::api::batch::group_by_key;
-use ringlab_db::backend::{Backend, Shard, WHOLE_STORE};
+
+use super::{Backend, Shard, WHOLE_STORE};
 
 /// Calls `run` concurrently for each shard, with the ascending indexes of its `keys`, and returns the
 /// results in index order. `run` must return one result per index.
-pub(super) async fn run_by_shard<T, F: Future<Output = Vec<T>>>(
+pub async fn run_by_shard<T, F: Future<Output = Vec<T>>>(
     backend: &dyn Backend,
     keys: &[&[u8]],
     run: impl Fn(Shard, Vec<usize>) -> F,
