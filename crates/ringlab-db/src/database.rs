@@ -4,6 +4,8 @@ mod lifecycle;
 mod directories;
 mod keys;
 mod watch;
+mod backup;
+mod backup_error;
 
 use std::fmt;
 use std::path::PathBuf;
@@ -12,6 +14,7 @@ use std::sync::Arc;
 use ringlab_client::StoreStatus;
 use ringlab_core::kv;
 
+pub use self::backup_error::BackupError;
 pub use self::directories::Users;
 use self::lifecycle::State;
 pub use self::watch::Watcher;

@@ -75,7 +75,7 @@ pub mod valkey {
 pub use config::{Config, Peering, Tls};
 #[doc(hidden)]
 pub use database::Users as DirectoryUsers;
-pub use database::{Database, Watcher};
+pub use database::{BackupError, Database, Watcher};
 pub use error::Error;
 #[doc(no_inline)]
 pub use ringlab_core::kv;

@@ -43,5 +43,7 @@ pub use listener::Certificate;
 #[doc(no_inline)]
 pub use ringlab_core::kv;
 #[doc(no_inline)]
-pub use ringlab_db::{Config, Database, Error, Peering, Tls, Watcher, offline, valkey};
+pub use ringlab_db::{
+    BackupError, Config, Database, Error, Peering, Tls, Watcher, offline, valkey,
+};
 pub use server::Server;

@@ -27,6 +27,17 @@ pub struct ImportOptions {
     pub skips_siblings: bool,
 }
 
+/// The part of a backup that an import has stored.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Stored {
+    /// The number of records, from the first, that are certainly stored.
+    pub(crate) records: u64,
+    /// The line of the last of them.
+    pub(crate) line: u64,
+    /// Whether some later records may be stored too.
+    pub(crate) may_have_more: bool,
+}
+
 /// An import in progress. It must not be continued after an error.
 pub struct Import {
     options: ImportOptions,
@@ -37,6 +48,7 @@ pub struct Import {
     batch: Vec<Pending>,
     batch_bytes: usize,
     has_written: bool,
+    stored: Stored,
     response: ImportResponse,
     skipped_bytes: usize,
 }
@@ -51,6 +63,7 @@ impl Import {
             batch: Vec::new(),
             batch_bytes: 0,
             has_written: false,
+            stored: Stored::default(),
             response: ImportResponse::default(),
             skipped_bytes: 0,
         }
@@ -68,6 +81,10 @@ impl Import {
 
     pub const fn has_written(&self) -> bool {
         self.has_written
+    }
+
+    pub(crate) const fn stored(&self) -> Stored {
+        self.stored
     }
 
     pub fn into_response(self) -> ImportResponse {
@@ -150,6 +167,7 @@ impl Import {
         let batch = mem::take(&mut self.batch);
         self.batch_bytes = 0;
         self.has_written = true;
+        self.stored.may_have_more = true;
         let writer = BatchWriter {
             to,
             quorum: self.options.quorum,
@@ -166,6 +184,11 @@ impl Import {
                 }
             }
         }
+        self.stored = Stored {
+            records: self.response.imported.keys,
+            line: batch.last().map_or(self.stored.line, |record| record.line),
+            may_have_more: false,
+        };
         Ok(())
     }
 }

@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::future::poll_fn;
 use std::sync::Arc;
 use std::task::Poll;
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, Instant, SystemTime};
 
 use ringlab_core::kv::{
     self, Bytes, IncrementOptions, ListOptions, Page, ReadOptions, TouchOptions, Versions,
@@ -221,6 +221,7 @@ impl Database {
     async fn execute(&self, operation: Operation) -> kv::Result<Reply> {
         let is_write = matches!(operation, Operation::Write(_));
         let execute = |open: Arc<Open>| async move {
+            open.scheduler.note_single_request(Instant::now());
             let reply = open.backend.execute(&operation).await;
             reply.map_err(|error| match open.store.local_cluster() {
                 Some(cluster) => cluster.suggest_quorum(error, &operation),

@@ -17,7 +17,7 @@ use tokio::time::timeout;
 use super::closed;
 use super::directories::{self, Users};
 use crate::api_error::ApiResult;
-use crate::backend::{Backend, Shared};
+use crate::backend::{BULK_SLOTS, Backend, Scheduler, Shared};
 use crate::cluster::NoGate;
 use crate::driver::relay;
 use crate::store::Store;
@@ -47,6 +47,8 @@ pub(super) struct Open {
     /// The same store as `backend`, for the operations that it combines.
     pub(super) shared: Arc<Shared>,
     pub(super) watches: Arc<Watches>,
+    /// Limits the writes of imports, so that other calls do not queue behind them.
+    pub(super) scheduler: Scheduler,
     runtime: Handle,
     /// Tells the thread that the last call has ended. It is the last field to be dropped.
     _in_use: oneshot::Sender<()>,
@@ -192,6 +194,7 @@ impl Opening {
             shared: Shared::new(store.backend()),
             store,
             watches: Arc::new(Watches::new(config.watches_max)),
+            scheduler: Scheduler::new("batch_slots", BULK_SLOTS),
             runtime: Handle::current(),
             _in_use: in_use,
         });

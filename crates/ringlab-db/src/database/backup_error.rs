@@ -1,0 +1,116 @@
+//! The error of an export or import, which also says how far it got.
+
+use std::{error, fmt, io};
+
+use ringlab_core::kv;
+
+use crate::api_error::ApiError;
+use crate::backup::Stored;
+
+/// The reason that [`Database::export`](super::Database::export) or
+/// [`import`](super::Database::import) failed, and what it has left behind.
+///
+/// Its message includes that of its source, which is a [`kv::Error`] or an [`io::Error`].
+#[derive(Debug)]
+pub struct BackupError {
+    cause: Cause,
+    /// `None` for an export.
+    stored: Option<Stored>,
+}
+
+#[derive(Debug)]
+pub(super) enum Cause {
+    Store(kv::Error),
+    Io(io::Error),
+}
+
+impl BackupError {
+    /// Returns the kind of error, or `None` if the caller's writer or reader has failed. For a malformed
+    /// or cut-off backup, it is [`BadRequest`](kv::Code::BadRequest).
+    #[must_use]
+    pub const fn code(&self) -> Option<kv::Code> {
+        match &self.cause {
+            Cause::Store(error) => Some(error.code()),
+            Cause::Io(_) => None,
+        }
+    }
+
+    /// Returns how many records an import has certainly stored, from the start of the backup.
+    #[must_use]
+    pub fn records_stored(&self) -> u64 {
+        self.stored.map_or(0, |stored| stored.records)
+    }
+
+    /// Returns whether an import may have changed any key.
+    #[must_use]
+    pub fn may_be_stored(&self) -> bool {
+        self.stored
+            .is_some_and(|stored| stored.records > 0 || stored.may_have_more)
+    }
+
+    pub(super) fn export(cause: impl Into<Cause>) -> Self {
+        Self {
+            cause: cause.into(),
+            stored: None,
+        }
+    }
+
+    pub(super) fn import(cause: impl Into<Cause>, stored: Stored) -> Self {
+        Self {
+            cause: cause.into(),
+            stored: Some(stored),
+        }
+    }
+}
+
+impl From<ApiError> for Cause {
+    fn from(error: ApiError) -> Self {
+        Self::Store(error.into())
+    }
+}
+
+impl From<io::Error> for Cause {
+    fn from(error: io::Error) -> Self {
+        Self::Io(error)
+    }
+}
+
+impl fmt::Display for BackupError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (&self.cause, self.stored) {
+            (Cause::Store(error), None) => write!(f, "cannot export: {error}"),
+            (Cause::Store(error), Some(_)) => write!(f, "cannot import: {error}"),
+            (Cause::Io(error), None) => write!(f, "cannot write the backup: {error}"),
+            (Cause::Io(error), Some(_)) => write!(f, "cannot read the backup: {error}"),
+        }?;
+        let Some(Stored {
+            records,
+            line,
+            may_have_more,
+        }) = self.stored
+        else {
+            return f.write_str("; the backup is incomplete");
+        };
+        match (records, may_have_more) {
+            (0, false) => f.write_str("; nothing was stored"),
+            (0, true) => f.write_str("; some records may be stored"),
+            (_, false) => write!(
+                f,
+                "; the records up to line {line} are stored, and no others"
+            ),
+            (_, true) => write!(
+                f,
+                "; the records up to line {line} are stored, and later ones may be"
+            ),
+        }
+    }
+}
+
+impl error::Error for BackupError {
+    fn source(&self) -> Option<&(dyn error::Error + 'static)> {
+        match &self.cause {
+            Cause::Store(error) => Some(error),
+            Cause::Io(error) => Some(error),
+        }
+    }
+}
