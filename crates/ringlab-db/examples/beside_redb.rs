@@ -3,6 +3,7 @@
 //!     cargo xtask bench database
 
 use std::error::Error;
+use std::iter::{once, repeat};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -15,6 +16,9 @@ type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 const KEYS: u64 = 100_000;
 /// The keys that are read after the stores have been opened again.
 const HOT_KEYS: u64 = 10_000;
+/// The key of the busy readers, which no writer touches.
+const READ_KEY: u64 = KEYS;
+const READERS_PER_CORE: u64 = 4;
 const VALUE: &[u8] = &[b'v'; 100];
 const TABLE: TableDefinition<&str, &[u8]> = TableDefinition::new("keys");
 const CALLERS: [Callers; 2] = [Callers::Futures(1), Callers::Futures(64)];
@@ -103,15 +107,31 @@ impl Store {
                 let call = |caller| call_ringlab(database, operation, numbers(caller));
                 try_join_all((0..count).map(call)).await?
             }
-            (Self::Ringlab(database), Callers::Threads(_)) => on_threads(count, |caller| {
-                let runtime = tokio::runtime::Builder::new_current_thread().build()?;
-                runtime.block_on(call_ringlab(database, operation, numbers(caller)))
-            })?,
-            (Self::Redb(database), _) => on_threads(count, |caller| {
-                call_redb(database, operation, numbers(caller))
-            })?,
+            _ => on_threads(count, |caller| self.call(operation, numbers(caller)))?,
         };
         Ok(f64::from(counts.iter().sum::<u32>()) / start.elapsed().as_secs_f64())
+    }
+
+    /// Returns one caller's puts per second, while `readers` threads keep getting one key of `read`.
+    fn put_rate_beside(&self, read: &Self, readers: u64) -> Result<f64> {
+        let start = Instant::now();
+        let is_running = |_: &u64| start.elapsed() < ROUND_TIME;
+        let counts = on_threads(1 + readers, |caller| match caller {
+            0 => self.call(Operation::Put, (0..KEYS).cycle().take_while(is_running)),
+            _ => read.call(Operation::Get, repeat(READ_KEY).take_while(is_running)),
+        })?;
+        Ok(f64::from(counts[0]) / start.elapsed().as_secs_f64())
+    }
+
+    /// Makes one call for each key, on a thread that has no runtime yet, and returns their number.
+    fn call(&self, operation: Operation, numbers: impl Iterator<Item = u64>) -> Result<u32> {
+        match self {
+            Self::Ringlab(database) => {
+                let runtime = tokio::runtime::Builder::new_current_thread().build()?;
+                runtime.block_on(call_ringlab(database, operation, numbers))
+            }
+            Self::Redb(database) => call_redb(database, operation, numbers),
+        }
     }
 }
 
@@ -189,13 +209,38 @@ async fn measure(stores: &[Store; 3], operation: Operation, callers: &[Callers])
         }
     }
     for (callers, row) in callers.iter().zip(rows) {
-        let [three, one, redb] = row.map(|mut rates| {
-            rates.sort_by(f64::total_cmp);
-            rates[ROUNDS / 2]
-        });
+        let [three, one, redb] = row.map(median);
         println!("| {operation:?} | {callers:?} | {three:.0} | {one:.0} | {redb:.0} |");
     }
     Ok(())
+}
+
+/// Prints a writer's rate beside busy readers of its own store, and beside those of its twin in `others`.
+fn measure_beside_readers(stores: &[Store; 3], others: &[Store; 3]) -> Result<()> {
+    let readers = READERS_PER_CORE * std::thread::available_parallelism()?.get() as u64;
+    for store in stores.iter().chain(others) {
+        on_threads(1, |_| store.call(Operation::Put, once(READ_KEY)))?;
+    }
+    let mut rows = [[[0.0; ROUNDS]; 3]; 2];
+    for round in 0..ROUNDS {
+        for (read, row) in [stores, others].into_iter().zip(&mut rows) {
+            for ((store, read), rates) in stores.iter().zip(read).zip(row) {
+                rates[round] = store.put_rate_beside(read, readers)?;
+            }
+        }
+    }
+    for (name, row) in ["the same", "another"].into_iter().zip(rows) {
+        let [three, one, redb] = row.map(median);
+        println!(
+            "| Put | 1, beside {readers} readers of {name} store | {three:.0} | {one:.0} | {redb:.0} |"
+        );
+    }
+    Ok(())
+}
+
+fn median(mut rates: [f64; ROUNDS]) -> f64 {
+    rates.sort_by(f64::total_cmp);
+    rates[ROUNDS / 2]
 }
 
 #[tokio::main(flavor = "current_thread")]
@@ -209,6 +254,9 @@ async fn main() -> Result<()> {
     measure(&stores, Operation::Put, &CALLERS).await?;
     measure(&stores, Operation::Get, &READERS).await?;
     measure(&stores, Operation::Mixed, &CALLERS).await?;
+    let others = Store::open_all(&directory.path().join("others")).await?;
+    measure_beside_readers(&stores, &others)?;
+    join_all(others.map(Store::close)).await;
     join_all(stores.map(Store::close)).await;
     let stores = Store::open_all(directory.path()).await?;
     measure(&stores, Operation::HotGet, &CALLERS[..1]).await?;

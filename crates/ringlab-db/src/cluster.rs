@@ -148,13 +148,26 @@ impl Cluster {
 
     /// Collects the nodes' latest reports.
     fn view(&self) -> View {
+        let collect = |state: &State| {
+            let reports = state
+                .nodes
+                .iter()
+                .map(|(&id, node)| (id, node.report().clone()));
+            let remote = self.peers.iter().flat_map(Peers::reports);
+            View::new(&state.layout, reports.chain(remote).collect())
+        };
+        // The write lock has to wait for every direct get in progress. An embedded cluster has one history,
+        // so its settled layout is known by its stage.
+        let state = self.state();
+        let view = collect(&state);
+        let is_known =
+            view.layout.change().is_none() && view.layout.stage() == state.layout.stage();
+        if is_known && self.peers.is_none() {
+            return view;
+        }
+        drop(state);
         let mut state = self.state_mut();
-        let reports = state
-            .nodes
-            .iter()
-            .map(|(&id, node)| (id, node.report().clone()));
-        let remote = self.peers.iter().flat_map(Peers::reports);
-        let view = View::new(&state.layout, reports.chain(remote).collect());
+        let view = collect(&state);
         state.layout = view.layout.clone();
         view
     }

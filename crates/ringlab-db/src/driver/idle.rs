@@ -1,5 +1,6 @@
 //! Lets other threads look at a node while its own thread waits for a job.
 
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, PoisonError};
 
 use crossbeam_utils::sync::{ShardedLock, ShardedLockWriteGuard};
@@ -20,7 +21,15 @@ use crate::clock;
 ///
 /// The lock is sharded by thread, so that readers do not write to the same cache line.
 #[derive(Clone, Default)]
-pub(crate) struct IdleNode(Arc<ShardedLock<Option<Box<Driver>>>>);
+pub(crate) struct IdleNode(Arc<Shared>);
+
+#[derive(Default)]
+struct Shared {
+    /// Whether readers may try the lock. A writer takes its shards one at a time, so without this, readers
+    /// would keep entering the later ones, and keep the cores from the reader that it waits for.
+    is_open: AtomicBool,
+    driver: ShardedLock<Option<Box<Driver>>>,
+}
 
 impl IdleNode {
     /// Leaves `driver` here while `wait` runs.
@@ -30,7 +39,9 @@ impl IdleNode {
         wait: impl FnOnce() -> T,
     ) -> (Box<Driver>, T) {
         *self.write() = Some(driver);
+        self.0.is_open.store(true, Relaxed);
         let result = wait();
+        self.0.is_open.store(false, Relaxed);
         let driver = self.write().take();
         (driver.expect("only this thread takes the driver"), result)
     }
@@ -56,10 +67,16 @@ impl IdleNode {
     }
 
     fn look<T>(&self, look: impl FnOnce(&Driver) -> Option<T>) -> Option<T> {
-        look(self.0.try_read().ok()?.as_deref()?)
+        if !self.0.is_open.load(Relaxed) {
+            return None;
+        }
+        look(self.0.driver.try_read().ok()?.as_deref()?)
     }
 
     fn write(&self) -> ShardedLockWriteGuard<'_, Option<Box<Driver>>> {
-        self.0.write().unwrap_or_else(PoisonError::into_inner)
+        self.0
+            .driver
+            .write()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,4 +1,5 @@
-use std::sync::Arc;
+use std::sync::{Arc, Barrier};
+use std::thread;
 use std::time::{Duration, Instant};
 
 use ringlab_core::store::model::pair::Key;
@@ -7,6 +8,7 @@ use tempfile::TempDir;
 use super::*;
 use crate::Config;
 use crate::cluster::NoGate;
+use crate::driver::Job;
 
 async fn three_nodes() -> (Arc<Cluster>, TempDir) {
     let directory = tempfile::tempdir().unwrap();
@@ -24,7 +26,7 @@ fn get(cluster: &Cluster) -> Option<Siblings> {
 }
 
 /// Repeats `attempt` until it succeeds, because a node's timers make it busy now and then.
-async fn eventually(attempt: impl Fn() -> Option<Siblings>) {
+async fn eventually<T>(attempt: impl Fn() -> Option<T>) {
     let deadline = Instant::now() + Duration::from_secs(60);
     while attempt().is_none() {
         assert!(Instant::now() < deadline, "no get took the direct path");
@@ -43,6 +45,39 @@ async fn a_reader_does_not_turn_another_away() {
         })
         .await;
     }
+    cluster.stop().await;
+}
+
+#[tokio::test]
+async fn a_node_that_waits_for_a_reader_turns_the_others_away() {
+    const THREADS: usize = 32;
+    let (cluster, _directory) = three_nodes().await;
+    let id = *cluster.state().nodes.keys().next().unwrap();
+    let node = cluster.state().nodes[&id].idle().clone();
+    // A thread's shard of the lock depends on how many others are alive, so these try many shards.
+    let admits_others = || {
+        let all_alive = Barrier::new(THREADS);
+        let enter = || {
+            let has_entered = node.while_read(|| Some(())).is_some();
+            all_alive.wait();
+            has_entered
+        };
+        thread::scope(|scope| {
+            let threads = [(); THREADS].map(|()| scope.spawn(enter));
+            threads.map(|thread| thread.join().unwrap()).contains(&true)
+        })
+    };
+    eventually(|| {
+        node.while_read(|| {
+            cluster.send(id, Job::Inspect(Box::new(|_| ()))).unwrap();
+            let deadline = Instant::now() + Duration::from_secs(60);
+            while admits_others() {
+                assert!(Instant::now() < deadline, "readers kept entering");
+            }
+            Some(())
+        })
+    })
+    .await;
     cluster.stop().await;
 }
 
