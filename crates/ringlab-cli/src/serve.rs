@@ -258,7 +258,7 @@ async fn serve(config: Config, log: Arc<Log>) -> Result<()> {
     let (mut graceful, forced) = (pin!(stop_signals(1)?), stop_signals(2)?);
     let server = tokio::select! {
         // The error's message already includes its sources.
-        server = Server::start(config) => server.map_err(|error| anyhow!("{error}"))?,
+        server = Server::start_for_command(config) => server.map_err(|error| anyhow!("{error}"))?,
         () = &mut graceful => return Ok(()),
     };
     tokio::spawn(reload_on(hangups, server.certificate()));

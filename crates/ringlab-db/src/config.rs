@@ -1,5 +1,6 @@
 //! The options of a database or a server.
 
+mod paths;
 mod peering;
 pub(crate) mod valkey;
 
@@ -23,7 +24,8 @@ pub(crate) const NODES_MAX: u32 = 64;
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct Config {
-    /// The data directory. If it is missing or empty, a new cluster is created in it.
+    /// The data directory. If it is missing or empty, a new cluster is created in it. Like every
+    /// path here, a relative one is resolved once, when the store opens.
     pub data: PathBuf,
     /// Whether a new cluster is created only after [`allow_founding`](Self::allow_founding), so that
     /// a volume that is not mounted cannot pass for a new store.

@@ -125,7 +125,7 @@ impl Database {
             ));
         }
         // The listener's options have no effect, so they cannot be wrong.
-        let config = Config {
+        let mut config = Config {
             data: config.data,
             require_init: config.require_init,
             nodes: config.nodes,
@@ -137,6 +137,7 @@ impl Database {
             ..Config::default()
         };
         config.check()?;
+        config.resolve_paths()?;
         let state = Arc::new(State::open(config).await.map_err(Error::for_database)?);
         Ok(Self { state })
     }

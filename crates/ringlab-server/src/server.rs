@@ -39,7 +39,15 @@ impl Server {
     ///
     /// Fails if an option is invalid, the address is unavailable or no node can start. Also fails
     /// if a directory is in use, has a newer format or belongs to another node or cluster.
-    pub async fn start(config: Config) -> Result<Self, Error> {
+    pub async fn start(mut config: Config) -> Result<Self, Error> {
+        config.resolve_paths()?;
+        Self::start_for_command(config).await
+    }
+
+    /// Like [`start`](Self::start), for the `ringlab` command. It keeps its working directory, so its
+    /// messages can name paths as they were given.
+    #[doc(hidden)]
+    pub async fn start_for_command(config: Config) -> Result<Self, Error> {
         validation::check(&config)?;
         DirectoryUsers::of(&config).await_closing().await;
         let gate = Gate::new(&config);

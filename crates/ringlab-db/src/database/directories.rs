@@ -65,8 +65,7 @@ impl Users {
 }
 
 fn directory(config: &Config) -> Option<PathBuf> {
-    let path = std::path::absolute(&config.data).ok();
-    path.filter(|_| config.backend.is_none())
+    config.backend.is_none().then(|| config.data.clone())
 }
 
 fn is_same(one: &Path, other: &Path) -> bool {
