@@ -21,7 +21,8 @@ pub(crate) struct Restored {
 impl Restored {
     pub(crate) fn run(&self) -> Result<()> {
         // The error's message already includes its sources.
-        let marked = offline::mark_restored(&self.data).map_err(|error| anyhow!("{error}"))?;
+        let marked =
+            offline::mark_restored_for_command(&self.data).map_err(|error| anyhow!("{error}"))?;
         let paths: Vec<_> = marked
             .iter()
             .map(|path| path.display().to_string())

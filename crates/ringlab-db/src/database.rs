@@ -20,7 +20,7 @@ use self::lifecycle::State;
 pub use self::watch::Watcher;
 use crate::api_error::{ApiError, Code};
 use crate::config::valkey;
-use crate::{Config, Error};
+use crate::{Config, Error, advice};
 
 /// A durable key-value store inside the calling program. It does not listen on any socket.
 ///
@@ -136,9 +136,9 @@ impl Database {
             shutdown_timeout: config.shutdown_timeout,
             ..Config::default()
         };
-        config.check()?;
+        config.check().map_err(Error::for_library)?;
         config.resolve_paths()?;
-        let state = Arc::new(State::open(config).await.map_err(Error::for_database)?);
+        let state = Arc::new(State::open(config).await.map_err(Error::for_library)?);
         Ok(Self { state })
     }
 
@@ -159,6 +159,12 @@ impl Database {
     pub async fn close(&self) {
         self.state.close().await;
     }
+}
+
+/// Words an error's advice for a program.
+fn for_library(mut error: ApiError) -> ApiError {
+    error.message = advice::without_commands(&error.message);
+    error
 }
 
 fn closed() -> ApiError {

@@ -8,6 +8,8 @@ use ringlab_core::store::api::Surface;
 use ringlab_core::store::storage::disk::DiskError;
 use ringlab_disk::directory::Directory;
 
+use crate::advice::without_flags;
+
 type Source = Box<dyn std::error::Error + Send + Sync>;
 
 /// The source of an [`Error::Data`] whose directory is locked.
@@ -15,7 +17,7 @@ type Source = Box<dyn std::error::Error + Send + Sync>;
 #[error("{0}")]
 struct InUse(String);
 
-/// The source of an [`Error::Data`] whose remedy is a command or a flag, which a `Database` lacks.
+/// The source of an [`Error::Data`] whose remedy is a command or a flag, which a program lacks.
 #[derive(Debug, thiserror::Error)]
 #[error("{}", self.describe(Surface::Http))]
 pub(crate) enum Unprepared {
@@ -102,14 +104,29 @@ impl Error {
         matches!(self, Self::Data { source, .. } if source.is::<InUse>())
     }
 
-    /// Words the remedy for a program that opens a `Database`.
-    pub(crate) fn for_database(self) -> Self {
-        if let Self::Data { path, source } = &self
-            && let Some(problem) = source.downcast_ref::<Unprepared>()
-        {
-            return Self::data(path, problem.describe(Surface::Rust));
+    /// Words the remedy for a program, instead of for the `ringlab` command.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn for_library(self) -> Self {
+        match &self {
+            Self::Config(problem) => Self::Config(without_flags(problem)),
+            Self::Join(problem) => Self::Join(without_flags(problem)),
+            Self::Data { path, source } => {
+                let problem = match source.downcast_ref::<Unprepared>() {
+                    Some(problem) => problem.describe(Surface::Rust),
+                    None => without_flags(&source.to_string()),
+                };
+                if problem == source.to_string() {
+                    // The source keeps its type.
+                    self
+                } else if self.is_in_use() {
+                    Self::in_use(path, &problem)
+                } else {
+                    Self::data(path, problem)
+                }
+            }
+            _ => self,
         }
-        self
     }
 
     /// Reports that `subject` needs a Cargo feature that this build lacks.

@@ -61,6 +61,7 @@ pub mod watches;
 pub mod backend;
 mod config;
 mod error;
+mod advice;
 mod api_error;
 #[doc(hidden)]
 pub mod socket;

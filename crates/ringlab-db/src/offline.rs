@@ -23,10 +23,9 @@ use ringlab_core::store::offline::{Conflict, Coverage, OfflineScan, Source};
 use serde::Serialize;
 
 use self::files::ReadOnlyFiles;
-pub use self::restore::mark_restored;
-use crate::Error;
-use crate::clock;
+pub use self::restore::{mark_restored, mark_restored_for_command};
 use crate::cluster::{StoppedNode, bounds, part};
+use crate::{Error, advice, clock};
 
 /// How many of the keys that a backup cannot hold are named.
 const SKIPPED_KEYS_NAMED_MAX: u64 = 10;
@@ -97,6 +96,23 @@ impl Options {
 ///
 /// Fails before it writes anything if a directory is unusable, or later if `out` fails.
 pub fn export(
+    options: &Options,
+    out: impl Write,
+    progress: impl FnMut(u64),
+) -> Result<Summary, ExportError> {
+    let mut summary = export_for_command(options, out, progress).map_err(|error| match error {
+        ExportError::Directory(error) => ExportError::Directory(error.for_library()),
+        other => other,
+    })?;
+    for warning in &mut summary.warnings {
+        *warning = advice::without_flags(warning);
+    }
+    Ok(summary)
+}
+
+/// Like [`export`], with messages that advise the flags of the `ringlab` command.
+#[doc(hidden)]
+pub fn export_for_command(
     options: &Options,
     out: impl Write,
     mut progress: impl FnMut(u64),

@@ -41,11 +41,13 @@ impl Server {
     /// if a directory is in use, has a newer format or belongs to another node or cluster.
     pub async fn start(mut config: Config) -> Result<Self, Error> {
         config.resolve_paths()?;
-        Self::start_for_command(config).await
+        Self::start_for_command(config)
+            .await
+            .map_err(Error::for_library)
     }
 
-    /// Like [`start`](Self::start), for the `ringlab` command. It keeps its working directory, so its
-    /// messages can name paths as they were given.
+    /// Like [`start`](Self::start), for the `ringlab` command, whose errors advise flags. It keeps
+    /// its working directory, so its messages can name paths as they were given.
     #[doc(hidden)]
     pub async fn start_for_command(config: Config) -> Result<Self, Error> {
         validation::check(&config)?;

@@ -76,11 +76,12 @@ impl Export {
         options.prefix = self.prefix.map(OsString::into_vec).unwrap_or_default();
         options.salvage = self.salvage;
         deliver(&file, output, |to, bar| {
-            let summary = match offline::export(&options, to, |keys| bar.set_position(keys)) {
-                // A closed pipe has its own exit status.
-                Err(ExportError::Write(error)) => return Err(error.into()),
-                result => result?,
-            };
+            let summary =
+                match offline::export_for_command(&options, to, |keys| bar.set_position(keys)) {
+                    // A closed pipe has its own exit status.
+                    Err(ExportError::Write(error)) => return Err(error.into()),
+                    result => result?,
+                };
             let mut headline = format!("exported {}", key_count(summary.keys));
             if file != Path::new("-") {
                 headline += &format!(" to {}", file.display());

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use ringlab_core::store::api::{Quorum, Scan};
 
 use super::lifecycle::Open;
-use super::{BackupError, Database};
+use super::{BackupError, Database, for_library};
 use crate::backup::{Destination, Export, Import, ImportOptions, Stored};
 
 /// How much of a backup is read at a time. The store's thread parses it without a pause.
@@ -117,7 +117,9 @@ impl Database {
         };
         match self.state.call(true, step).await {
             Ok((import, Ok(()))) => Ok(import),
-            Ok((import, Err(error))) => Err(BackupError::import(error, import.stored())),
+            Ok((import, Err(error))) => {
+                Err(BackupError::import(for_library(error), import.stored()))
+            }
             // The database has closed, before the step or during it.
             Err(error) => {
                 stored.may_have_more = error.may_be_stored;

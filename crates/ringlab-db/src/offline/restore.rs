@@ -21,6 +21,12 @@ const NAMED_MAX: usize = 20;
 /// Fails, and changes nothing, if the directory holds no node, a running one, or files or nodes from
 /// after the snapshot. Also fails if it cannot be written.
 pub fn mark_restored(directory: &Path) -> Result<Vec<PathBuf>, Error> {
+    mark_restored_for_command(directory).map_err(Error::for_library)
+}
+
+/// Like [`mark_restored`], with errors that advise the flags of the `ringlab` command.
+#[doc(hidden)]
+pub fn mark_restored_for_command(directory: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut nodes = StoppedNode::find(directory)?;
     nodes.retain(|node| !node.is_removed && node.path.is_dir());
     if nodes.is_empty() {

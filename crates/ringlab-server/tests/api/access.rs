@@ -47,7 +47,7 @@ fn every_route_requires_its_token() {
 fn the_read_token_runs_only_batches_of_gets() {
     let mut server = TestServer::stopped(1);
     server.config.read_token = Some("read".into());
-    server.assert_cannot_start("needs --token");
+    server.assert_cannot_start("needs `Config::token`");
     server.config.token = Some("read".into());
     server.assert_cannot_start("must differ");
     server.config.token = Some("data".into());
@@ -133,7 +133,7 @@ fn an_old_token_has_the_rights_of_its_successor_until_it_is_removed() {
             .map(|target| server.send(target, &[&header], "").status)
     };
     server.config.old_token = Some("old-data".into());
-    server.assert_cannot_start("--old-token needs --token");
+    server.assert_cannot_start("`Config::old_token` needs `Config::token`");
     server.config.token = Some("data".into());
     server.config.read_token = Some("read".into());
     server.config.old_read_token = Some("old-data".into());

@@ -73,7 +73,7 @@ fn a_listed_origin_may_use_keys_and_nothing_else() {
 fn any_origin_needs_a_token_except_for_its_preflight() {
     let mut server = TestServer::stopped(1);
     server.config.cors_origins = vec!["*".into()];
-    server.assert_cannot_start("set --token");
+    server.assert_cannot_start("set `Config::token`");
     server.config.token = Some("data".into());
     server.start();
     preflight(&server, "/v1/keys/a", APP).assert(204);

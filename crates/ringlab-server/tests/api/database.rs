@@ -4,12 +4,14 @@ mod abandonment;
 mod differential;
 mod direct_gets;
 
+use std::io;
+use std::num::NonZeroUsize;
 use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::join_all;
 use ringlab_server::kv::{Code, WriteOptions};
-use ringlab_server::{Config, Database};
+use ringlab_server::{Config, Database, Peering, offline};
 use tokio::runtime::Runtime;
 use tokio::time::timeout;
 
@@ -126,6 +128,58 @@ fn errors_advise_what_a_program_can_do() {
         Config::allow_founding(&config.data).unwrap();
         reopen(&config).await.close().await;
     });
+}
+
+#[test]
+fn a_server_that_a_program_starts_advises_its_options() {
+    fn peering(config: &mut Config) -> &mut Peering {
+        config.peering.insert(Peering::new(config.listen))
+    }
+    type Mistake = fn(&mut Config);
+    let mistakes: [(Mistake, &str); 6] = [
+        (
+            |config| config.require_init = true,
+            "`Config::allow_founding`",
+        ),
+        (
+            |config| config.http_threads = NonZeroUsize::new(999),
+            "`Config::http_threads`",
+        ),
+        (
+            |config| peering(config).standby = true,
+            "set `Peering::join`",
+        ),
+        (
+            |config| peering(config).expect = Some(2),
+            "`Peering::expect` is 2",
+        ),
+        (
+            |config| peering(config).listen.set_ip([0, 0, 0, 0].into()),
+            "set `Peering::advertise`",
+        ),
+        (
+            |config| {
+                peering(config);
+                config.nodes = Some(2);
+            },
+            "unset `Config::nodes`",
+        ),
+    ];
+    for (mistake, advice) in mistakes {
+        let mut server = TestServer::stopped(1);
+        mistake(&mut server.config);
+        server.assert_cannot_start(advice);
+    }
+}
+
+#[test]
+fn an_offline_export_advises_what_a_program_can_do() {
+    let server = TestServer::new(1);
+    let options = offline::Options::new([&server.config.data]);
+    let error = offline::export(&options, io::sink(), drop)
+        .unwrap_err()
+        .to_string();
+    assert!(error.ends_with("or export from the open store"), "{error}");
 }
 
 #[test]

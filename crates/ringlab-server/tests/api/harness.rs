@@ -83,7 +83,12 @@ impl TestServer {
             .runtime
             .block_on(Server::start(self.config.clone()))
             .unwrap_err();
-        assert!(error.to_string().contains(reason), "{error}");
+        let message = error.to_string();
+        assert!(message.contains(reason), "{message}");
+        assert!(
+            !message.split(' ').any(|word| word.starts_with("--")),
+            "{message}"
+        );
     }
 
     pub(crate) fn begin_shutdown(&mut self) {

@@ -60,6 +60,7 @@ const CRATES: &[(&str, &[&str])] = &[
             "clock",
             "socket",
             "api_error",
+            "advice",
             // The capitalized names are types, which are imported from the crate's root.
             "error",
             "Error",
