@@ -2,6 +2,7 @@
 
 import { expect, test } from '../support/course.mjs';
 import { expectLegible } from '../support/legible.mjs';
+import { seededSample } from '../support/sample.mjs';
 
 const KEYS = ['5,000 keys', '12 words', '24 pasted keys'];
 const WINDOWS = [
@@ -10,7 +11,7 @@ const WINDOWS = [
   { width: 390, height: 664 },
 ];
 const SWITCHES = ['comparison', 'Details', 'course'];
-/** CI runs this many of the combinations, which RINGLAB_SEED chooses. */
+/** CI runs this many of the combinations. */
 const SAMPLE_SIZE = 3;
 
 const PASTED = Array.from({ length: 24 }, (_, index) => `user:${1_000 + 37 * index}`).join('\n');
@@ -20,11 +21,7 @@ const combinations = KEYS.flatMap((keys) =>
   WINDOWS.flatMap((viewport) => subsets.map((on) => ({ keys, viewport, on }))),
 );
 
-let seed = Number.parseInt(process.env.RINGLAB_SEED ?? '7');
-const sample = Array.from({ length: SAMPLE_SIZE }, () => {
-  seed = (seed * 48_271) % 2_147_483_647;
-  return combinations[(seed >> 4) % combinations.length];
-});
+const sample = seededSample(combinations, SAMPLE_SIZE);
 
 test.use({ contextOptions: { reducedMotion: 'reduce' } });
 

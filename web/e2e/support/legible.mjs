@@ -87,10 +87,62 @@ export async function illegible() {
   return problems;
 }
 
+/** Runs in the page. Finds words that a card breaks, and text in the picture that a card covers. */
+export function cardProblems() {
+  const problems = [];
+  const range = document.createRange();
+  const isShown = (element) => element.checkVisibility({ opacityProperty: true, visibilityProperty: true });
+  const names = [...document.querySelectorAll('#app .ownership-surface text')].filter(isShown);
+  for (const card of [...document.querySelectorAll('#app [data-card]')].filter(isShown)) {
+    const walker = document.createTreeWalker(card, NodeFilter.SHOW_TEXT);
+    while (walker.nextNode()) {
+      for (const { 0: word, index } of walker.currentNode.data.matchAll(/[^\s-]+/g)) {
+        range.setStart(walker.currentNode, index);
+        range.setEnd(walker.currentNode, index + word.length);
+        if (new Set([...range.getClientRects()].map((it) => Math.round(it.top))).size > 1)
+          problems.push(`"${word}" is broken`);
+      }
+    }
+    const box = card.getBoundingClientRect();
+    for (const name of names) {
+      const { left, right, top, bottom } = name.getBoundingClientRect();
+      const width = Math.min(right, box.right) - Math.max(left, box.left);
+      const height = Math.min(bottom, box.bottom) - Math.max(top, box.top);
+      if (width > 2 && height > 4) problems.push(`the card of ${card.dataset.card} covers "${name.textContent}"`);
+    }
+  }
+  return problems;
+}
+
+/**
+ * Runs in the page. Finds what keeps a lesson from fitting its window: a page that scrolls, or a part that is not
+ * wholly in view. Only the panes for long text may scroll.
+ */
+export function outOfView() {
+  const { scrollWidth, scrollHeight } = document.documentElement;
+  const problems = [];
+  if (scrollWidth > innerWidth || scrollHeight > innerHeight || scrollY > 0)
+    problems.push(`the page is ${scrollWidth} by ${scrollHeight} px, and scrolled by ${scrollY}`);
+  const parts = [
+    '.guide-text:not(.explanation) > *',
+    ':is(.guide, .membership, .key-form, .picture-switch, .narration, .strip-buttons) :is(button, input)',
+    '.ownership-surface, .mechanism, .side-by-side, .narration p, .key-result, .verdict',
+  ];
+  for (const part of document.querySelectorAll(`#app :is(${parts.join()})`)) {
+    if (!part.checkVisibility({ visibilityProperty: true })) continue;
+    const box = part.getBoundingClientRect();
+    const pane = part.parentElement.closest('.guide-text, .guide, .narration')?.getBoundingClientRect();
+    const [top, bottom] = [Math.max(0, pane?.top ?? 0), Math.min(innerHeight, pane?.bottom ?? innerHeight)];
+    if (box.height > 0 && (box.top < top - 1 || box.bottom > bottom + 1 || box.left < -1 || box.right > innerWidth + 1))
+      problems.push(`"${part.textContent.slice(0, 40) || part.className}" is out of view`);
+  }
+  return problems;
+}
+
 /** Fails unless all text is legible once the page has rendered. */
 export function expectLegible(page, context = '') {
   return expect
-    .poll(() => page.evaluate(illegible), {
+    .poll(async () => [...(await page.evaluate(illegible)), ...(await page.evaluate(cardProblems))], {
       message: `${context} at ${JSON.stringify(page.viewportSize())}`,
       timeout: 10_000,
     })

@@ -14,12 +14,13 @@ const SETTINGS = {
 };
 
 const BUILT_IN = {
+  none: { Own: { label: '', keys: 0 } },
   sample: 'Sample',
   words: { Own: { label: 'the sample words', keys: 12 } },
   first: { Own: { label: 'npm-downloads-5k.csv', keys: 5_000 } },
 };
 
-/** Returns the fragment of a run. `keys` is a number of generated keys, 'sample', 'words' or 'first', for a first visit's. */
+/** Returns the fragment of a run. `keys` is a number of generated keys, 'none', 'sample', 'words' or 'first', for a first visit's. */
 export function runLink(options = {}) {
   const { nodes = 8, virtualNodes = 256, keys = 1_000, rate = 0, seconds = 0, paused = true } = options;
   const node = (_, index) => ({ id: index + 1, name: `node-${index + 1}`, weight: 1_000, zone: 'abc'[index % 3] });

@@ -13,6 +13,8 @@ use crate::spans::position;
 
 /// The part of its way that an unanswered message gets.
 const LOST_AT: f64 = 0.78;
+/// The radius below which a tally has no room to the right of the coordinator.
+const CENTRED_TALLY_RADIUS: f64 = 180.0;
 
 /// The answers that a coordinator has counted towards a quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -113,24 +115,29 @@ pub(crate) fn draw(
             <g>{ idle.draw("o-replica") }</g>
             <g>{ player.map(|player| arrows(scene, layout, player)) }</g>
             <g>{ for chips.into_iter().flatten() }</g>
-            <g>{ tally.and_then(|tally| counter(layout, tally)) }</g>
+            <g>{ tally.and_then(|tally| counter(scene, layout, tally)) }</g>
         </g>
     }
 }
 
 /// Draws a circle below the coordinator for each answer that it needs, filled once it has come.
-fn counter(layout: &Layout, tally: Tally) -> Option<Html> {
+fn counter(scene: &Scene, layout: &Layout, tally: Tally) -> Option<Html> {
     let Chip { at, half, .. } = chip(layout, Stop::Coordinator, YOU)?;
     let (pitch, text) = (half.1 * 1.2, tally.to_string());
     let (circles, y) = (pitch * f64::from(tally.needed), at.1 + half.1 + pitch * 0.9);
-    // The client's messages pass on the left.
-    let left = at.0 - pitch;
+    let width = circles + 6.0 + width_of(&text) * 1.1;
+    let left = if scene.has_large_cards && layout.levels.0 < CENTRED_TALLY_RADIUS {
+        // Further right, it would cover the band and its markers.
+        at.0 - width / 2.0 + 6.0
+    } else {
+        // The client's messages pass on the left.
+        at.0 - pitch
+    };
     let marks = (0..tally.needed).map(|index| {
         let class = if index < tally.counted { "o-vote o-counted" } else { "o-vote" };
         html! { <g style={format!("--turn: {index}")}>{ circle(class, (left + pitch * (f64::from(index) + 0.5), y), pitch * 0.38) }</g> }
     });
     // In a small ring it reaches the band, so it needs a background.
-    let width = circles + 6.0 + width_of(&text) * 1.1;
     Some(html! {
         <g data-layer="tally">
             <rect class="o-tally" x={px(left)} y={px(y - 7.5)} width={px(width)} height="15" rx="7.5" />

@@ -28,6 +28,7 @@ use crate::spans::{Span, position};
 pub(super) const TOTAL_RISE: f64 = 0.655;
 /// The narrowest range, in pixels, that is labelled with its owner.
 const TAGGED_WIDTH_MIN: f64 = 24.0;
+const ZONED_TOTAL_RADIUS_MIN: f64 = 170.0;
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
@@ -156,7 +157,10 @@ fn Interior(Props { scene, layout, .. }: &Props) -> Html {
 
 /// Returns whether the number of keys is written in the ring. Beside a ring, it would stand twice.
 pub(super) fn has_total(scene: &Scene, layout: &Layout) -> bool {
-    layout.has_labels() && scene.change != Change::Modulo
+    let has_zones = scene.nodes.iter().any(|node| node.zone.is_some());
+    // In a small ring, the outlines of the zones would strike it through.
+    let has_room = layout.has_labels() && (!has_zones || layout.levels.0 >= ZONED_TOTAL_RADIUS_MIN);
+    has_room && scene.change != Change::Modulo
 }
 
 /// Draws the number of keys in view, or in all.

@@ -6,6 +6,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::sorted;
 
+use super::cards;
 use super::counts::Counts;
 use super::names::{self, Label};
 use super::remainders;
@@ -37,7 +38,7 @@ const CUT_WIDTH: f64 = 22.0;
 /// The height of the strip below the columns in which a pointer picks a node.
 const BADGE_STRIP: f64 = 40.0;
 
-/// The height of a replica's card, which stands on the baseline.
+/// The height of a card with one version. Cards stand on the baseline.
 pub(super) const CARD_HEIGHT: f64 = 40.0;
 /// How far inside the band the dots of named keys are, which keeps them clear of the markers.
 const NAMED_DEPTH: u8 = 60;
@@ -47,10 +48,14 @@ const NAME_HEIGHT_EASY: f64 = 13.0;
 const NAME_HEIGHT_MAX: f64 = 22.0;
 /// The width of a column that fits a word of six letters.
 const NAMED_PITCH: f64 = 46.0;
+/// The width of a column whose large card fits two short words on a line.
+const LARGE_CARD_PITCH: f64 = 72.0;
 /// The height of a line of text at the top of a column.
 const HEADROOM: f64 = 14.0;
 /// The room for the user and the client beside the ring, if they do not fit in a corner.
 const ACTOR_COLUMN: f64 = 76.0;
+/// With less, they move in where the ring curves away. This is the least that they then need.
+const ACTOR_COLUMN_MIN: f64 = 28.0;
 /// The height of the strip for them below the ring, if they fit in neither.
 const ACTOR_STRIP: f64 = 30.0;
 /// The radius from which the actors are drawn larger.
@@ -104,6 +109,8 @@ pub(crate) struct Columns {
     pub names: Vec<String>,
     /// Whether a line of text fits inside every column, above its copies.
     pub has_headroom: bool,
+    /// The height that a card can have without covering a name or a count.
+    pub card_room: f64,
     /// The bottom of the first row.
     floor: f64,
     /// The middle of the gap that partitioned nodes are behind.
@@ -117,12 +124,14 @@ pub(crate) struct Columns {
 }
 
 impl Columns {
-    /// Fits columns of up to `tallest` copies into a circle.
-    fn new(scene: &Scene, centre: Point, radius: f64, tallest: usize) -> Self {
+    /// Fits columns of up to `tallest` copies into a circle, above cards of up to `card_lines` lines.
+    fn new(scene: &Scene, centre: Point, radius: f64, tallest: usize, card_lines: usize) -> Self {
         let (nodes, far) = (scene.nodes.len(), scene.count(Presence::Partitioned));
         let gap = if far > 0 { CUT_WIDTH } else { 0.0 };
         let widest = if scene.has_large_cards { 0.58 } else { 0.42 };
-        let span = if scene.has_copies() && !scene.has_names() && radius < LABELLED_RADIUS_MIN {
+        let span = if scene.has_large_cards {
+            (LARGE_CARD_PITCH * nodes as f64 / radius).clamp(1.6, 1.8)
+        } else if scene.has_copies() && !scene.has_names() && radius < LABELLED_RADIUS_MIN {
             1.72
         } else if scene.has_names() && radius * 1.6 < NAMED_PITCH * nodes as f64 {
             1.8
@@ -152,7 +161,12 @@ impl Columns {
         let baseline = centre.1 + radius * drop;
         let height = radius * (drop + rise) - counts.height(radius);
         // A card may cover dots, but not names.
-        let lift = CARD_HEIGHT * f64::from(scene.has_names() && scene.followed.is_some());
+        let lift = if scene.has_names() && scene.followed.is_some() {
+            let needed = cards::height_of(card_lines, pitch < cards::PITCH_MIN);
+            needed.min(height).max(CARD_HEIGHT)
+        } else {
+            0.0
+        };
         let room = (height - lift).max(1.0);
         let dots = scene.dots.count(|it| it.to.is_some()).max(1) as f64;
         let fairest = scene.nodes.iter().map(|node| node.fair).fold(0.0, f64::max);
@@ -186,14 +200,24 @@ impl Columns {
         } else {
             dots / across as f64 * spacing.1
         };
+        let has_headroom = pitch >= NAME_SIZE_MIN.0
+            && tallest.div_ceil(across) as f64 * spacing.1 < room - HEADROOM + 1.0;
+        let card_room = if scene.has_large_cards {
+            height
+        } else if named.is_some() {
+            lift
+        } else {
+            // The node's share of the ring stands at the top of its column.
+            height - HEADROOM * f64::from(has_headroom && scene.has_ring_shares())
+        };
         Self {
             xs,
             pitch,
             baseline,
             has_names: named.is_some(),
             names: named.map_or_else(Vec::new, |_| names::for_tiles(scene, spacing)),
-            has_headroom: pitch >= NAME_SIZE_MIN.0
-                && tallest.div_ceil(across) as f64 * spacing.1 < room - HEADROOM + 1.0,
+            has_headroom,
+            card_room: card_room.max(CARD_HEIGHT),
             floor: baseline - lift,
             height,
             counts,
@@ -271,6 +295,9 @@ fn frame(size: Point, has_actors: bool) -> (Point, f64, Option<[Point; 3]>) {
         if centre.0 - outer >= ACTOR_COLUMN {
             client = (centre.0 - outer - ACTOR_COLUMN / 2.0, floor);
             user = (client.0, floor - stride * 0.7);
+        } else if centre.0 - outer >= ACTOR_COLUMN_MIN && outer < LARGE_RADIUS_MIN {
+            client = (ACTOR_COLUMN_MIN, floor);
+            user = (client.0 - 4.0, floor - stride * 0.5);
         } else {
             (centre, outer) = fit(size.1 - ACTOR_STRIP);
             client = (centre.0 - outer * 0.3, centre.1 + outer + ACTOR_STRIP - 4.0);
@@ -282,12 +309,22 @@ fn frame(size: Point, has_actors: bool) -> (Point, f64, Option<[Point; 3]>) {
 }
 
 impl Layout {
+    #[cfg(test)]
     pub(crate) fn new(scene: &Scene, size: Point) -> Self {
-        Self::with_scale_of(scene, size, size)
+        Self::with_cards(scene, size, 0)
+    }
+
+    /// Leaves room in the columns for cards of this many lines.
+    pub(super) fn with_cards(scene: &Scene, size: Point, card_lines: usize) -> Self {
+        Self::build(scene, size, size, card_lines)
     }
 
     /// Lays the scene out in the middle of an area of `size`, as large as it would be in one of `ring_size`.
     pub(super) fn with_scale_of(scene: &Scene, size: Point, ring_size: Point) -> Self {
+        Self::build(scene, size, ring_size, 0)
+    }
+
+    fn build(scene: &Scene, size: Point, ring_size: Point, card_lines: usize) -> Self {
         let has_actors = scene.has_actors && scene.named_keys().is_none();
         let ((x, y), outer, actors) = frame(ring_size, has_actors);
         let mut centre = (
@@ -322,13 +359,13 @@ impl Layout {
         if scene.named_keys().is_some() {
             layout.levels.1 = outer * 0.88;
         } else if !scene.nodes.is_empty() {
-            layout.place_dots(scene);
+            layout.place_dots(scene, card_lines);
             layout.labels = names::place(scene, &layout);
         }
         layout
     }
 
-    fn place_dots(&mut self, scene: &Scene) {
+    fn place_dots(&mut self, scene: &Scene, card_lines: usize) {
         let slots = stack(scene);
         // Beside a ring, modulo keeps the ring's scale.
         let radius = if scene.has_large_cards {
@@ -338,7 +375,13 @@ impl Layout {
         } else {
             self.levels.0 * 1.15
         };
-        let columns = Columns::new(scene, self.projection.centre, radius, tallest(&slots));
+        let columns = Columns::new(
+            scene,
+            self.projection.centre,
+            radius,
+            tallest(&slots),
+            card_lines,
+        );
         let point = |(index, slot): (usize, usize)| {
             if scene.is_crowded() {
                 let node = &scene.nodes[index];

@@ -98,9 +98,11 @@ pub(crate) fn Stage(props: &Props) -> Html {
     let (node, canvas) = (use_node_ref(), use_node_ref());
     let size = use_visible_size(&node);
     let hover: Hover = use_state_eq(|| None);
-    let layout = use_memo((props.scene.clone(), size), |(scene, size)| {
-        Layout::new(scene, *size)
-    });
+    let card_lines = cards::lines_needed(&props.cards);
+    let layout = use_memo(
+        (props.scene.clone(), size, card_lines),
+        |(scene, size, card_lines)| Layout::with_cards(scene, *size, *card_lines),
+    );
     let mut scene = props.scene.clone();
     // Flights would cost every frame as much as if they could be seen.
     scene.reduced_motion |= props.hidden;

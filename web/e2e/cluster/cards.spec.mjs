@@ -1,0 +1,44 @@
+// The replicas' cards with siblings, outside the course: no word breaks, and no card covers a name.
+
+import { expect, test } from '../support/cluster.mjs';
+import { expectLegible } from '../support/legible.mjs';
+import { seededSample } from '../support/sample.mjs';
+
+const WINDOWS = [
+  { width: 390, height: 664 },
+  { width: 1366, height: 650 },
+  { width: 1920, height: 1080 },
+];
+
+const key = [...Buffer.from('cart')];
+const request = (user, request) => ({ Command: { Request: [user, request] } });
+const put = (user, value) => request(user, { Put: { key, value: [...Buffer.from(value)] } });
+const ACTIONS = [
+  put('Ada', 'bread'),
+  request('Ben', { Get: { key } }),
+  put('Ada', 'bread, milk, jam'),
+  put('Ben', 'Pumpernickelbrot'),
+].map((action, index) => ({ at: (index + 1) * 1e6, action }));
+
+const cases = ['none', 'words', 'first'].flatMap((keys) =>
+  [3, 5, 8].flatMap((nodes) => ['cluster?simple', 'cluster'].map((view) => ({ keys, nodes, view }))),
+);
+const sample = seededSample(cases, 2);
+
+for (const one of cases) {
+  const tag = sample.includes(one) ? ['@long', '@ci'] : '@long';
+  test(
+    `siblings fit their cards on ${one.nodes} nodes, with the keys "${one.keys}" in ${one.view}`,
+    { tag },
+    async ({ cluster, page }) => {
+      await cluster.open({ ...one, virtualNodes: 1, seconds: 6, actions: ACTIONS });
+      if (one.view === 'cluster') await cluster.tab('Request');
+      await cluster.click('Skip to the result');
+      await expect(page.locator('#app [data-card]', { hasText: '2 siblings' })).toHaveCount(3);
+      for (const viewport of WINDOWS) {
+        await page.setViewportSize(viewport);
+        await expectLegible(page);
+      }
+    },
+  );
+}
