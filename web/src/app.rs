@@ -160,6 +160,7 @@ fn Page(props: &FrameProps) -> Html {
     let is_embedded = opened_in_frame && view.course.is_some();
     let is_opening =
         view.course.is_some() && !view.is_showing(state) && state.download_error().is_none();
+    let is_lesson = view.course.is_some() && view.route.view == View::Cluster;
     let uses_keys = !matches!(view.route.view, View::Learn | View::Live);
     let card = use_callback(
         is_embedded,
@@ -179,7 +180,7 @@ fn Page(props: &FrameProps) -> Html {
                 <a class="skip" href={format!("#{PANEL_ID}")} onclick={skip}>{ "Skip to the controls" }</a>
             }
             if !is_embedded { <Header ..props.throttled() /> }
-            <main data-run={state.generation.to_string()} data-ready={state.nodes.get().is_some().to_string()} data-busy={(state.is_busy() || is_opening).to_string()}>
+            <main class={is_lesson.then_some("course")} data-run={state.generation.to_string()} data-ready={state.nodes.get().is_some().to_string()} data-busy={(state.is_busy() || is_opening).to_string()}>
                 <AddressBar ..link::Props::new(props.throttled()) />
                 if let Some(error) = state.download_error().filter(|_| uses_keys) {
                     <DownloadNotice subject="The sample keys are missing." error={error.clone()} on_retry={move |()| engine.retry_download()} />

@@ -4,16 +4,19 @@ import { expect, test as base } from './cluster.mjs';
 
 export { expect };
 
-export const CHAPTERS = [
-  'ring',
-  'virtual-nodes',
-  'quorums',
-  'lost-writes',
-  'siblings',
-  'repair',
-  'zones',
-  'replacement',
-];
+/** The number of steps in each chapter. */
+export const STEPS = {
+  ring: 3,
+  'virtual-nodes': 2,
+  quorums: 4,
+  'lost-writes': 3,
+  siblings: 3,
+  repair: 4,
+  zones: 2,
+  replacement: 3,
+};
+
+export const CHAPTERS = Object.keys(STEPS);
 
 export const test = base.extend({ course: ({ cluster }, use) => use(new Course(cluster)) });
 
@@ -24,6 +27,7 @@ export class Course {
     this.guide = cluster.role('region', 'Next step');
     this.challenge = cluster.role('region', 'Challenge');
     this.held = cluster.role('region', 'Held messages');
+    this.pictures = cluster.role('group', 'Picture');
     this.action = this.page.locator('#app .guide-action');
     this.result = this.page.locator('#app .key-result');
     this.heading = this.page.locator('#app .chapter-number');
@@ -38,6 +42,7 @@ export class Course {
   /** Selects a node by its marker on the ring. */
   async select(node) {
     if (await this.cluster.selected.getByText(node).isVisible()) return;
+    if (await this.pictures.isVisible()) await this.cluster.click('Ring', this.pictures);
     await this.page.locator(`#app [data-node=${node}] circle`).last().click({ force: true });
     await expect(this.cluster.selected).toContainText(node);
   }
@@ -65,15 +70,15 @@ export class Course {
     }
   }
 
-  /** Predicts the first answer and presses the step's button. `onHeld` runs while messages wait. */
-  async doStep(onHeld = async () => {}) {
+  /** Predicts the first answer and presses the step's button. `onActed` runs before anything is delivered or skipped. */
+  async doStep(onActed = async () => {}) {
     const choice = this.guide.locator('.choices .button').first();
     if (await choice.isVisible()) await choice.click();
     const holds = (await this.action.textContent()).includes('hold');
     await ((await this.action.isVisible()) ? this.action : this.cluster.role('button', 'Put')).click();
     await this.cluster.idle();
+    await onActed();
     if (holds) {
-      await onHeld();
       const losesAnswer = (await this.guide.textContent()).includes('drop the answer');
       await this.decide((text) => (losesAnswer && text.includes('stored') ? 'Drop' : 'Deliver'));
     }

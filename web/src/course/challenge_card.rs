@@ -98,12 +98,12 @@ pub(super) fn ChallengeCard(
     };
     html! {
         <section class={classes!("guide", "challenge", tone.class())} aria-label="Challenge">
-            <div id={CHALLENGE_TEXT} class="guide-text" tabindex="-1">
+            <div id={CHALLENGE_TEXT} class="guide-text explanation" tabindex="0">
                 <p><strong>{ attempt.title() }{ ". " }</strong>{ brief.map(|it| prose(&it.goal)) }</p>
                 <p class="muted small">{ brief.map(|it| &it.rules) }</p>
                 <details hidden={brief.is_none_or(|it| it.hint.is_empty())}><summary>{ "Hint" }</summary><p>{ brief.map(|it| &it.hint) }</p></details>
             </div>
-            <div hidden={activity.is_none()}>{ activity }</div>
+            <div class="guide-activity" hidden={activity.is_none()}>{ activity }</div>
             <p class="verdict" role="status">
                 <strong>{ word }</strong>
                 if let Some(Verdict { used, brief, reason, .. }) = verdict {
@@ -115,7 +115,7 @@ pub(super) fn ChallengeCard(
             </p>
             <div class="challenge-actions">
                 <Field id="student" class="inline grow" label="Your name or number" note="starts your variant" value={attempt.name.clone()} on_commit={rename} />
-                <div class="row">
+                <div class="row guide-buttons">
                     <button class={classes!("button", "guide-action", (tone == Tone::Good).then_some("primary"))} {onclick}>{ onward }</button>
                     { back(Place { chapter, step: usize::MAX }) }
                     <button class="button quiet" onclick={open(Address::Challenge(chapter, attempt.name.clone()))}>{ "Start over" }</button>

@@ -43,14 +43,17 @@ pub(crate) fn LearnView(props: &Props) -> Html {
 
 fn entry(chapter: Chapter, current: Option<&Address>) -> Html {
     let text = chapters::text(chapter);
+    // A student who has yet to begin is led to the first chapter.
+    let is_first = current.is_none() && chapter == Chapter::ALL[0];
     let current = current.filter(|address| match address {
         Address::Step(place) => place.chapter == chapter,
         Address::Challenge(other, _) => *other == chapter,
     });
     let link = |label: &str, subject: &str, address: Address, resumes: bool| {
         let href = format!("#{}{address}", if resumes { RESUME } else { "" });
+        let is_primary = resumes || is_first && matches!(address, Address::Step(_));
         let onclick = move |_| progress::save_place(&address);
-        html! { <a class={classes!("button", resumes.then_some("primary"))} {href} {onclick} aria-label={format!("{label}: {subject}")}>{ label }</a> }
+        html! { <a class={classes!("button", is_primary.then_some("primary"))} {href} {onclick} aria-label={format!("{label}: {subject}")}>{ label }</a> }
     };
     html! {
         <li class="card" aria-current={current.map(|_| "step")}>

@@ -103,11 +103,11 @@ pub(super) fn Guide(Props { panel, player }: &Props) -> Html {
     html! {
         <section class="guide" aria-label="Next step">
             <div id={STEP_TEXT} class="guide-text" aria-live="polite" tabindex="-1">{ text }</div>
-            <div hidden={activity.is_none()}>{ activity }</div>
-            <div class="row choices" role="group" aria-label="Your prediction" hidden={step.choices.is_empty() || is_recap}>
+            <div class="guide-activity" hidden={activity.is_none()}>{ activity }</div>
+            <div class={classes!("row", "choices", finding.is_some().then_some("decided"))} role="group" aria-label="Your prediction" hidden={step.choices.is_empty() || is_recap}>
                 { choices(step, position, finding.as_ref(), &dispatch) }
             </div>
-            <div class="row">
+            <div class="row guide-buttons">
                 <button class="button primary guide-action" aria-disabled={onclick.is_none().to_string()}
                     onclick={onclick.unwrap_or_else(|| Callback::from(|_| focus(FIRST_CHOICE)))}>{ (!label.is_empty()).then_some(label) }</button>
                 { back(place) }
@@ -142,17 +142,24 @@ fn instructions(step: &Step, prediction: Option<usize>, is_playing: bool) -> Htm
     let (question, advice) = match prediction {
         _ if is_playing => (
             step.question,
-            "Follow the request on the picture. The line below it says what happens at each step.",
+            "Follow the request, step by step, below the picture.",
         ),
         None if !step.choices.is_empty() => ("", step.question),
         _ => (step.question, step.task),
     };
     html! {
         <>
-            <p>{ prose(&format!("{} {question}", step.situation)) }</p>
+            { long_text(step.situation) }
+            <p>{ prose(question) }</p>
             <p class="advice">{ prose(advice) }</p>
         </>
     }
+}
+
+/// Renders the paragraph that scrolls if the card is too small for its text. The keyboard can scroll it.
+fn long_text(text: &str) -> Html {
+    // The key starts each new text at its top.
+    html! { <><p key={text} class="explanation" tabindex="0">{ prose(text) }</p></> }
 }
 
 fn explanation(
@@ -176,7 +183,11 @@ fn explanation(
         <>
             <p>{ prose(step.question) }</p>
             <p class="advice">{ prose(&format!("{verdict}{when}{}", finding.text)) }</p>
-            <p>{ prose(&if finding.is_off_task { format!("The task: {}", step.task) } else { step.lesson.to_owned() }) }</p>
+            if finding.is_off_task {
+                { long_text(&format!("The task: {}", step.task)) }
+            } else {
+                { long_text(step.lesson) }
+            }
         </>
     }
 }
@@ -185,7 +196,7 @@ fn recap(lines: &[&'static str]) -> Html {
     html! {
         <>
             <p class="advice">{ "What this chapter showed" }</p>
-            <ul class="recap">
+            <ul class="recap explanation" tabindex="0">
                 for &line in lines {
                     <li>{ line }</li>
                 }

@@ -120,7 +120,7 @@ pub(super) fn Marking() -> Html {
             <textarea ref={&links} class="input pasted" rows="5" spellcheck="false" aria-label="Links to mark"
                 placeholder="Links, or rows from a spreadsheet or a CSV file. The other columns are kept." />
             <div class="row">
-                <button class="button primary" onclick={ask(true)}>{ "Mark links" }</button>
+                <button class="button" onclick={ask(true)}>{ "Mark links" }</button>
                 <button class="button" aria-disabled={(!sheet.is_running).to_string()} onclick={ask(false)}>{ "Stop" }</button>
                 <button class="button" aria-disabled={(!can_save).to_string()} onclick={save}>{ "Download CSV" }</button>
                 <span role="status">{ tally(&sheet) }</span>

@@ -19,6 +19,7 @@ mod metrics;
 mod node;
 mod node_actions;
 pub mod nodes;
+mod pictures;
 mod playback;
 pub mod request;
 pub(crate) mod ring;
@@ -39,6 +40,7 @@ use self::history::{ClusterHistory, ClusterResult};
 use self::key_form::KeyForm;
 pub(crate) use self::lesson::{Feature, Lesson};
 use self::nodes::{Nodes, use_selection};
+use self::pictures::use_second_picture;
 use self::playback::PlaybackBar;
 use self::request::Request;
 pub(crate) use self::screen::{Part, Screen};
@@ -131,13 +133,14 @@ pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
         state: (*earlier).clone().unwrap_or_else(|| props.state.clone()),
         ..props.clone()
     };
+    let (second_picture, hides_ring) = use_second_picture(&shown.throttled(), player.as_ref());
     let root = use_node_ref();
     use_attention(&root, &props.throttled(), player.is_some());
     let colours = use_memo(props.state.layouts.clone(), |_| {
         AttrValue::from(colours(props.state.entries()))
     });
     html! {
-        <div ref={root} style={(*colours).clone()} class={classes!("cluster", screen.classes())}>
+        <div ref={root} style={(*colours).clone()} class={classes!("cluster", screen.classes(), hides_ring.then_some("ring-hidden"))}>
             { card.emit((props.throttled(), player.clone())) }
             <Headline ..shown.throttled() />
             <div class="cluster-stage">
@@ -149,8 +152,8 @@ pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
                     <ClusterResult ..shown.throttled() />
                     <ClusterHistory ..shown.throttled() />
                 </div>
-            } else if let Some(mechanism) = screen.mechanism() {
-                { inside::figure(&shown.throttled(), mechanism) }
+            } else {
+                { second_picture }
             }
             if screen.offers(Feature::Requests) {
                 <KeyForm panel={props.throttled()} {player} />

@@ -8,8 +8,7 @@ use crate::ui::dom::reveal;
 
 const PICTURE: &str = ".ownership-stage:not([hidden]), .side-by-side";
 
-/// After each action, reveals within `root` a request that plays, the reason for a wait, or else the
-/// picture that a lesson is about.
+/// After each action, reveals within `root` a request that plays, or the reason for a wait.
 #[hook]
 pub(super) fn use_attention(root: &NodeRef, panel: &PanelProps, is_playing: bool) {
     let PanelProps {
@@ -18,16 +17,17 @@ pub(super) fn use_attention(root: &NodeRef, panel: &PanelProps, is_playing: bool
         screen,
     } = panel;
     let frame = &state.frame;
-    let subject = if is_playing || held::is_shown(frame) {
+    let subject = if screen.has(Part::Guide) {
+        // A lesson fits its window. In one that is too small, scrolling would hide the verdict.
+        None
+    } else if is_playing || held::is_shown(frame) {
         Some(PICTURE)
     } else if !frame.blockers.is_empty() {
         Some(".activity")
-    } else if screen.has(Part::Guide) {
-        Some(screen.mechanism().map_or(PICTURE, |_| ".mechanism"))
     } else {
         None
     };
-    // A selection or the next step of a lesson also changes the subject, but is no reason to scroll.
+    // A selection also changes the subject, but is no reason to scroll.
     let event = (frame.actions, frame.blockers.is_empty(), view.is_comparing);
     let seen = use_mut_ref(|| (event, false));
     let (root, has_acted) = (root.clone(), state.has_acted || view.is_comparing);

@@ -1,0 +1,50 @@
+//! Shows one picture at a time in a lesson that has two: the ring, and that of a mechanism.
+
+use yew::prelude::*;
+
+use super::{PanelProps, inside};
+use crate::mechanisms::Mechanism;
+use crate::request::Player;
+use crate::ui::widgets::Segments;
+
+const RING: &str = "Ring";
+
+/// Returns the switch and the mechanism's picture, and whether that takes the ring's place.
+///
+/// A lesson is about its mechanism, except while a request travels on the ring. The user's choice
+/// holds until the step ends.
+#[hook]
+pub(super) fn use_second_picture(panel: &PanelProps, player: Option<&Player>) -> (Html, bool) {
+    let PanelProps {
+        state,
+        view,
+        screen,
+    } = panel;
+    let step = (view.replaced_run, view.position().map(|it| it.place));
+    let choice = use_state_eq(|| None);
+    let Some(mechanism) = screen.mechanism() else {
+        return (Html::default(), false);
+    };
+    let title = mechanism.title();
+    let mut requests = state.frame.user_requests.iter();
+    let is_travelling = player.is_some_and(|player| !player.is_at_end())
+        || !state.frame.held.is_empty()
+        || requests.any(|it| it.is_held && it.answer.is_none());
+    // A graph of one version has nothing to show yet.
+    let is_blank = mechanism == Mechanism::Versions && state.frame.writes.len() < 2;
+    let value = match *choice {
+        Some((chosen_in, chosen)) if chosen_in == step => chosen,
+        _ if is_travelling || is_blank => RING,
+        _ => title,
+    };
+    let options = vec![(RING, RING.into()), (title, title.into())];
+    let on_change = move |chosen| choice.set(Some((step, chosen)));
+    let html = html! {
+        <>
+            <div class="picture-switch"><Segments<&'static str> label="Picture" {options} {value} {on_change} /></div>
+            // It stays mounted, so that it goes on recording and keeps its place.
+            <div class="second-picture" hidden={value == RING}>{ inside::figure(panel, mechanism) }</div>
+        </>
+    };
+    (html, value != RING)
+}
