@@ -9,6 +9,7 @@ use ringlab_core::store::api::{Quorum, Scan};
 
 use super::lifecycle::Open;
 use super::{BackupError, Database, for_library};
+use crate::api_error::ApiError;
 use crate::backup::{Destination, Export, Import, ImportOptions, Stored};
 
 /// How much of a backup is read at a time. The store's thread parses it without a pause.
@@ -63,7 +64,11 @@ impl Database {
                 let (lines, ()) = export.next_page(&*open.backend, |_| Ok(())).await?;
                 Ok((export, lines))
             };
-            let page = self.state.call(false, next_page).await;
+            let page = self
+                .state
+                .call(false, next_page)
+                .await
+                .map_err(without_prefix_advice);
             let lines;
             (export, lines) = page.map_err(BackupError::export)?;
             out.write_all(&lines).map_err(BackupError::export)?;
@@ -127,6 +132,14 @@ impl Database {
             }
         }
     }
+}
+
+/// The server's export can leave out a key that no backup can hold, but this one takes no prefix.
+fn without_prefix_advice(mut error: ApiError) -> ApiError {
+    error.message = error
+        .message
+        .replace("or choose a prefix that excludes it", "or delete it");
+    error
 }
 
 fn read(from: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {

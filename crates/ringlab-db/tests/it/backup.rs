@@ -167,7 +167,13 @@ async fn a_failed_import_says_what_it_has_stored() {
 
 #[tokio::test]
 async fn an_import_follows_the_limits_of_its_store() {
-    let (db, _directory) = open(1, &[("value-bytes-max", "65536")]).await;
+    let settings = [("value-bytes-max", "65536"), ("merge", "last-writer-wins")];
+    let (db, _directory) = open(1, &settings).await;
+    let siblings = r#"{"key":"two","siblings":[{"value":"YQ=="},{"value":"Yg=="}]}"#;
+    let error = db.import(siblings.as_bytes()).await.unwrap_err();
+    assert_eq!(error.code(), Some(Code::TooManySiblings));
+    assert!(!error.to_string().contains("--"), "{error}");
+
     let error = db.import(backup(1).as_bytes()).await.unwrap_err();
     assert_eq!(error.code(), Some(Code::TooLarge), "{error}");
     assert!(!error.may_be_stored());
@@ -193,8 +199,7 @@ async fn a_failed_export_says_that_its_backup_is_incomplete() {
 #[tokio::test]
 async fn a_stalled_transfer_does_not_keep_the_directory() {
     let (db, directory) = open(1, &[]).await;
-    let bytes = backup(2);
-    let mut import = Box::pin(db.import(bytes.as_bytes()));
+    let mut import = Box::pin(db.import(io::repeat(b'\n')));
     let mut export = Box::pin(db.export(io::sink()));
     assert!(import.as_mut().now_or_never().is_none());
     db.list("").await.unwrap();
