@@ -14,7 +14,7 @@ const root = resolve(home, '../../..');
 const manifest = JSON.parse(readFileSync(join(home, 'package.json'), 'utf8'));
 
 // Commits a copy of the working tree, so that uncommitted changes are tested too.
-async function commitCopy(repository) {
+export async function commitCopy(repository) {
   const ignored = ['.git', 'target', 'dist', 'node_modules'];
   cpSync(root, repository, { recursive: true, filter: (path) => path === root || !ignored.includes(basename(path)) });
   const identity = ['-c', 'user.name=test', '-c', 'user.email=test@example.invalid', '-c', 'commit.gpgsign=false'];
