@@ -105,7 +105,7 @@ pub(crate) struct Columns {
     pub top: f64,
     /// Whether the copies are drawn as names instead of dots.
     pub has_names: bool,
-    /// Those names, by the index of their key.
+    /// The names to draw, by the index of their key.
     pub names: Vec<String>,
     /// Whether a line of text fits inside every column, above its copies.
     pub has_headroom: bool,
