@@ -38,3 +38,14 @@ test('Details gives what a join moved once, and Find shows a key’s owner', CI,
   await expect(page.locator('[data-layer=owner]')).toHaveAttribute('data-marker', owner);
   await expect.poll(() => page.locator('[data-layer=keys] [data-key]').count()).toBeGreaterThan(3);
 });
+
+test('the longest legend of Details is whole and in view', CI, async ({ cluster }) => {
+  await cluster.open({ nodes: 5, virtualNodes: 4, settings: { N: 3, R: 2, W: 3, Strictness: 0 } });
+  await cluster.click('Add node');
+  await cluster.finish();
+  for (const node of ['node-1', 'node-2']) await cluster.click(`Crash ${node}`);
+  await cluster.role('switch', 'Show the last change').check();
+  const legend = cluster.role('list', 'Legend');
+  await expect(legend).toContainText(/Before the change.*Unreadable.*Unwritable.*Gossip/);
+  await expect(legend).toBeInViewport({ ratio: 1 });
+});

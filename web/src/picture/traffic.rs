@@ -11,7 +11,7 @@ use gloo::render::{AnimationFrame, request_animation_frame};
 use ringlab_sim::lab::protocol::{Frame, MessageKind, MessageSample};
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, window};
-use yew::{Html, NodeRef, html};
+use yew::NodeRef;
 
 use super::layout::Layout;
 use super::scene::{Presence, Scene};
@@ -62,19 +62,14 @@ impl Kind {
     }
 }
 
-pub(crate) fn legend() -> Html {
-    let entries = [
-        ("╹", Colour::Muted, "Request"),
-        ("✕", Colour::Bad, "Failed"),
+pub(crate) fn legend() -> [Entry; 4] {
+    [
+        ("╹", Colour::Muted, "A sampled request"),
+        ("✕", Colour::Bad, "A failed one"),
         ("◇", Colour::Muted, "Gossip"),
         ("◆", Colour::Warn, "Hint or repair"),
-    ];
-    html! {
-        <div class="ownership-legend">
-            <h3>{ "Traffic, sampled and slowed" }</h3>
-            <ul class="chart-legend">{ for entries.map(|(symbol, colour, text)| Entry::new(symbol, colour, text).draw()) }</ul>
-        </div>
-    }
+    ]
+    .map(|(symbol, colour, text)| Entry::new(symbol, colour, text))
 }
 
 struct Particle {

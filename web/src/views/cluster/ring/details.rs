@@ -15,7 +15,7 @@ use crate::picture::dots::Dots;
 use crate::picture::scene::{Change, Node, Scene};
 use crate::picture::walk::explain_skips;
 use crate::picture::window::Move;
-use crate::picture::{key_state, legend};
+use crate::picture::{key_state, legend, traffic};
 use crate::spans::position;
 use crate::state::Focus;
 use crate::ui::prose::prose;
@@ -66,9 +66,7 @@ pub(super) fn details(
         _ if scene.has_large_cards => {
             html! { <p class="muted">{ "Select a node to break or change it." }</p> }
         }
-        _ => {
-            html! { <><ul class="chart-legend">{ for legend::entries(scene).iter().map(Entry::draw) }</ul><p class="muted">{ HINT }</p></> }
-        }
+        _ => html! { <p class="muted">{ HINT }</p> },
     };
     html! {
         <div class="ownership-details">
@@ -119,6 +117,22 @@ pub(super) fn footer(props: &Props, scene: &Scene) -> Html {
             </ul>
             { nothing_to_compare(props).unwrap_or_else(|| html! { <p>{ note.map(|note| prose(&note)) }</p> }) }
         </div>
+    }
+}
+
+/// Renders the legend of Details. It is below the picture, because the column beside that scrolls.
+pub(super) fn full_legend(props: &Props, scene: &Scene) -> Html {
+    let mut entries = Vec::new();
+    let is_comparing = matches!(props.comparison, Some(Ok(_)));
+    // The comparison and a zoomed ring have none of these marks.
+    if !is_comparing && scene.window.is_whole() {
+        entries = legend::entries(scene);
+        if props.screen.has(Part::Traffic) && !props.reduced_motion {
+            entries.extend(traffic::legend());
+        }
+    }
+    html! {
+        <ul class="chart-legend ownership-legend" aria-label="Legend">{ for entries.iter().map(Entry::draw) }</ul>
     }
 }
 

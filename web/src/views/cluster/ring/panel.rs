@@ -13,7 +13,7 @@ use crate::picture::scene::{Change, KeysInView, Ranges, Scene, drawn_nodes};
 use crate::picture::side_by_side::SideBySide;
 use crate::picture::stage::Stage;
 use crate::picture::window::{Move, Window};
-use crate::picture::{Animator, Node, Pin, traffic};
+use crate::picture::{Animator, Node, Pin};
 use crate::spans::position;
 use crate::state::Focus;
 use crate::ui::widgets::Switch;
@@ -80,13 +80,15 @@ pub(super) fn Ownership(props: &Props) -> Html {
             token.map_or(Focus::Ring, Focus::Token)
         }
     });
+    // The whole ring already has the names of a few keys, and their owners.
+    let found_width = if scene.has_names() { 1.0 } else { close_up };
     let on_find = on_move.reform({
         let on_type = on_type.clone();
         move |(token, key)| {
             on_type.emit(Some((token, key)));
             Move::Show {
                 centre: position(token),
-                width: close_up,
+                width: found_width,
             }
         }
     });
@@ -95,7 +97,6 @@ pub(super) fn Ownership(props: &Props) -> Html {
         on_focus.emit(Focus::Node(node))
     });
     let on_show = on_change.reform(|is_on| if is_on { Change::Shown } else { Change::Hidden });
-    let shows_traffic = props.screen.has(Part::Traffic) && !props.reduced_motion;
     html! {
         <section class="ownership" aria-label="Ownership">
             <div class="ownership-tools">
@@ -136,8 +137,8 @@ pub(super) fn Ownership(props: &Props) -> Html {
                     <Finder {on_type} on_find={&on_find} />
                     if matches!(props.selection.focus, Focus::Ring | Focus::Node(_)) && window.is_whole() { { props.result.clone() } }
                     { details::details(props, &scene, named, &on_find, &on_move) }
-                    if shows_traffic && props.selection.focus == Focus::Ring && window.is_whole() { { traffic::legend() } }
                 </div>
+                { details::full_legend(props, &scene) }
             }
         </section>
     }
