@@ -70,7 +70,6 @@ fn check_request(page: &mut Page, request: Request, millis: u64) {
     page.wait(millis);
     let steps = page.steps();
     let answer = &answered.trace.get().unwrap().answer;
-    let is_stored = matches!(answer, Some(Answer::Stored { .. }));
     let mut written = Vec::new();
     for (player, state) in &steps {
         let step = &player.story.steps[player.step];
@@ -112,9 +111,10 @@ fn check_request(page: &mut Page, request: Request, millis: u64) {
             .iter()
             .filter(|_| state.frame.health.down.is_empty())
         {
-            let has_key = match request {
-                Request::Put { .. } if written.contains(node) && is_stored => true,
-                Request::Delete { .. } if written.contains(node) => false,
+            // A node that has moved on to the next stage of a change declines the write.
+            let stored = state.frame.stored.iter().find(|copy| copy.node == *node);
+            let has_key = match stored {
+                Some(copy) if written.contains(node) => copy.has_value(),
                 _ => was_drawn,
             };
             assert_eq!(holders.contains(node), has_key, "{node:?}: {text}");
