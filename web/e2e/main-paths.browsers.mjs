@@ -105,6 +105,8 @@ for (const name of Object.keys(BROWSERS)) {
     await tab.shows('#app .held', '1/2');
     await tab.picture('held');
     await tab.press('Deliver all');
+    await tab.shows('#app .mechanism', '2 siblings');
+    await tab.press('Ring');
     await tab.shows('#app .cards', '2 siblings');
     await tab.picture('siblings');
   });
