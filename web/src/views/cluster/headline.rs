@@ -29,8 +29,10 @@ use crate::wire::keys::own_keys;
 pub(super) fn Headline(panel: &PanelProps) -> Html {
     let PanelProps { state, screen, .. } = panel;
     let (engine, dispatch) = (use_engine(), use_dispatch());
+    // A lesson gives it a pane of fixed height, which the keyboard must be able to scroll.
+    let tabindex = screen.has(Part::Guide).then_some("0");
     html! {
-        <section class="cluster-summary" aria-label="Summary">
+        <section class="cluster-summary" aria-label="Summary" {tabindex}>
             if let Some(table) = state.nodes.get() {
                 { sentences(panel, table, &engine, &dispatch) }
             } else {
