@@ -103,9 +103,11 @@ fn work(
         };
         let mut command = Command::new(program);
         command.args(["--seeds", &format!("{}..{}", seeds.start, seeds.end)]);
-        if trials == Trials::Api {
-            command.arg("--api");
-        }
+        command.args(match trials {
+            Trials::Standard => None,
+            Trials::Api => Some("--api"),
+            Trials::TwoNodes => Some("--two-nodes"),
+        });
         if stop_on_failure {
             command.arg("--until-failure");
         }

@@ -113,7 +113,10 @@ impl Health {
         };
         let n = quorum.replication.n;
         // The ring is empty on a node that has yet to learn the layout.
-        let fewest_holders = if n == 0 { 1 } else { quorum.min_copies() };
+        let fewest_holders = match n {
+            0 => 1,
+            _ => layout.min_copies_in(layout.placement()),
+        };
         let copies = faulty.iter().map(|range| range.copies);
         let destroyed = select(&|range| range.destroyed >= fewest_holders);
         let refilled = members.nodes.values().map(|node| &node.possibly_lost);

@@ -60,6 +60,8 @@ pub(crate) struct MembershipState {
     /// Present while this node leads a change.
     leader: Option<Leader>,
     poll: StagePoll,
+    /// Peers that a restored layout does not list, and that may have joined since. The next poll asks them.
+    unlisted_peers: Vec<NodeId>,
     /// The data that this node streams in the current change.
     transfer: Option<Transfer>,
     /// The ranges of preloaded rows received in the current change.
@@ -109,6 +111,7 @@ impl MembershipState {
             step_append: None,
             leader: None,
             poll: StagePoll::Due,
+            unlisted_peers: Vec::new(),
             transfer: None,
             received: RangeSet::default(),
             interrupted_version: None,

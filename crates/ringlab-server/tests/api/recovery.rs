@@ -223,3 +223,30 @@ fn two_wiped_replicas_leave_a_warning_until_the_loss_is_accepted() {
     assert_eq!(health()["problems"], json!([]));
     assert_eq!(server.status()["warnings"], json!([]));
 }
+
+#[test]
+fn two_nodes_warn_of_a_refill_only_after_a_change_and_first_say_when_it_is_harmless() {
+    let mut server = TestServer::new(2);
+    server.fill(5, "v");
+    let refill = |server: &mut TestServer| {
+        server.stop();
+        fs::remove_dir_all(server.node(2)).unwrap();
+        server.start();
+        server.wait_until_settled();
+        server.assert_filled(5, "v");
+        server.status()["warnings"].clone()
+    };
+    assert_eq!(refill(&mut server), json!([]));
+
+    server.set(&json!({"n": 4})).assert(200);
+    let warnings = refill(&mut server);
+    let warning = warnings[0].as_str().unwrap();
+    assert!(warning.starts_with("nothing was lost if"), "{warning}");
+    let (harmless, harmful) = warning.split_once("`; otherwise").unwrap();
+    assert!(harmful.contains("deleted since the backup"), "{warning}");
+    let id = harmless.rsplit(' ').next().unwrap();
+    server
+        .call(&format!("POST /v1/admin/nodes/{id}/accept-loss"))
+        .assert(200);
+    assert_eq!(server.status()["warnings"], json!([]));
+}

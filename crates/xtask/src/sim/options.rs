@@ -44,6 +44,8 @@ pub(crate) enum Trials {
     Standard,
     /// Clients call the key-value API.
     Api,
+    /// The cluster starts with two nodes.
+    TwoNodes,
 }
 
 /// Parses the arguments, rejecting unknown options and empty or oversized ranges.
@@ -70,6 +72,7 @@ pub(crate) fn parse(args: &[OsString]) -> Result<Mode, Failure> {
             Arg::Long("until-failure") => until.failure = true,
             Arg::Long("trained") => build = Build::Trained,
             Arg::Long("api") => trials = Trials::Api,
+            Arg::Long("two-nodes") => trials = Trials::TwoNodes,
             Arg::Long("legacy" | "unsafe-restores" | "conditional") => is_single = true,
             Arg::Long("seed" | "keep" | "export" | "check") => {
                 is_single = true;
@@ -82,8 +85,8 @@ pub(crate) fn parse(args: &[OsString]) -> Result<Mode, Failure> {
         return match seeds {
             None if (until, build) == Default::default() => Ok(Mode::Single(args.to_vec())),
             _ => Err(invalid(
-                "--seed accepts only --keep, --export, --api, --legacy, --unsafe-restores and \
-                 --conditional; --check accepts no other option"
+                "--seed accepts only --keep, --export, --api, --two-nodes, --legacy, \
+                 --unsafe-restores and --conditional; --check accepts no other option"
                     .into(),
             )),
         };

@@ -126,3 +126,16 @@ fn fallbacks_help_only_if_there_are_nodes_to_spare() {
         assert_eq!(health.unwritable.is_empty(), is_served);
     }
 }
+
+#[test]
+fn one_of_two_nodes_has_every_write_unless_the_layout_has_changed() {
+    let wiped = NodeHealth {
+        missing: everything(),
+        ..NodeHealth::up()
+    };
+    let first = settled(2);
+    assert!(assess(&first, &[0], &wiped).possibly_lost.is_empty());
+    assert_eq!(assess(&first, &[0, 1], &wiped).possibly_lost, everything());
+    let later = Layout::settled(2, first.reads().clone(), first.placement().sizes);
+    assert_eq!(assess(&later, &[0], &wiped).possibly_lost, everything());
+}

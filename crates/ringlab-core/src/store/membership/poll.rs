@@ -5,6 +5,9 @@
 //! log missing its last records looks like one torn by a crash. If it planned another change to the
 //! same version, peers would confuse the steps of the two. Waiting for every member costs no
 //! availability, since a change needs all of them anyway.
+//!
+//! A claimant that was restored from an older copy may not know the later members, and its request may
+//! declare all the others lost. So it also asks the peers that its layout does not list.
 
 use std::sync::Arc;
 
@@ -91,6 +94,11 @@ impl MembershipState {
         !matches!(self.poll, StagePoll::Done)
     }
 
+    /// Has the next poll of a restored node ask `peers`, which its layout does not list.
+    pub(crate) fn poll_unlisted(&mut self, peers: Vec<NodeId>) {
+        self.unlisted_peers = peers;
+    }
+
     /// Requires a new poll, as a restart would.
     #[cfg(test)]
     pub(crate) fn reset_poll(&mut self) {
@@ -119,7 +127,13 @@ impl MembershipState {
         }
         self.cancel_deferred(out);
         let layout = self.layout.as_ref().ok_or(ChangeError::NotInCluster)?;
-        let peers = layout.reads().nodes().map(|node| node.id);
+        // They are asked only once, because an operator cannot declare lost a node that is not listed.
+        let mut unlisted = std::mem::take(&mut self.unlisted_peers);
+        if !cx.replica.damage().is_restored() {
+            // The resync has confirmed the layout.
+            unlisted.clear();
+        }
+        let peers = layout.reads().nodes().map(|node| node.id).chain(unlisted);
         let peers = peers.filter(|node| *node != self.id && !request.lost().contains(node));
         let pending = Pending {
             origin,

@@ -495,15 +495,12 @@ impl Recovery {
         let is_commit_unknown = !cx.replica.damage().is_restored()
             && self.may_have_missed_commit(layout.stage(), cx.replica);
         for placement in written_placements(layout) {
-            // A change copies only what its effective quorums need. So in a cluster with fewer than N
-            // nodes, an earlier write can have fewer copies than the configured quorums suggest.
-            let quorum = placement.effective_quorum();
             // `too_many` is the number of damaged replicas that may have had all copies of a write.
             // Only the placement that has every write counts, so for any other it starts out of
             // reach.
-            let mut too_many = quorum.replication.n + 1;
+            let mut too_many = placement.effective_quorum().replication.n + 1;
             if is_commit_unknown || placement == self.complete_placement(layout) {
-                too_many = quorum.min_copies().max(1);
+                too_many = layout.min_copies_in(placement).max(1);
             }
             if self.checkpoints.journaled.may_resurrect {
                 // Local values are discarded only where no second replica is damaged.

@@ -165,9 +165,11 @@ impl Recovery {
             self.record_rollback(verification.latest, cx, out);
             // The resync asks only the other replicas for a later layout, and there may be none.
             let members = self.choose_witnesses(cx.membership.members().to_vec(), cx);
-            for peer in members.into_iter().chain(self.unlisted_witnesses(cx)) {
+            let unlisted = self.unlisted_witnesses(cx);
+            for &peer in members.iter().chain(&unlisted) {
                 cx.membership.inquire(peer, cx.replica, out);
             }
+            cx.membership.poll_unlisted(unlisted);
         }
         // The state decides what must be reported if a late reply still reveals a rollback.
         self.state = match cx.membership.members().len() {

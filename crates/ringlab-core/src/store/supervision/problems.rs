@@ -50,7 +50,8 @@ impl Problem {
             }
             Self::AllEmpty => {
                 "every node has lost its data, so none can refill; restore their directories, or stop \
-                 all processes, move their data directories away, start afresh and import a backup"
+                 all processes, move their data directories away, start afresh and import a backup, \
+                 which brings back the keys that were deleted since it was made"
             }
             Self::Unrecoverable => &format!(
                 "damaged data has no intact replica; {}",

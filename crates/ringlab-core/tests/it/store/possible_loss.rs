@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use ringlab_core::ring::TokenRange;
 use ringlab_core::ring::hash::{Token, token};
+use ringlab_core::store::model::quorum::QuorumConfig;
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::protocol::layout::MembershipChange;
 use ringlab_core::store::storage::disk::{Disk, MemoryDisk};
-use ringlab_core::store::{AdminCommand, AdminError, Level, Parameter, Request};
+use ringlab_core::store::{AdminCommand, AdminError, Level, Outcome, Parameter, Request};
 
 use super::cluster::{Cluster, key, put};
 
@@ -69,6 +70,16 @@ fn without_log(mut disk: MemoryDisk) -> MemoryDisk {
     disk
 }
 
+fn change_quorums(cluster: &mut Cluster, sizes: QuorumConfig) {
+    let change = MembershipChange {
+        sizes: Some(sizes),
+        ..MembershipChange::default()
+    };
+    let command = AdminCommand::Change(change.into());
+    cluster.admin(0, command).unwrap();
+    cluster.run_for(5 * SECOND);
+}
+
 fn reporters(cluster: &Cluster) -> Vec<u32> {
     let reports = |id: &u32| cluster.node(*id).possible_loss().is_some();
     (0..3).filter(reports).collect()
@@ -115,16 +126,48 @@ fn a_cluster_with_fewer_than_n_nodes_reports_the_loss_of_an_earlier_write() {
     // This change copies nothing, because each read then asks all three nodes.
     let mut sizes = Settings::DEFAULT.quorum_config();
     (sizes.replication.n, sizes.r, sizes.w) = (5, 3, 3);
-    let change = MembershipChange {
-        sizes: Some(sizes),
-        ..MembershipChange::default()
-    };
-    let command = AdminCommand::Change(change.into());
-    cluster.admin(0, command).unwrap();
-    cluster.run_for(5 * SECOND);
+    change_quorums(&mut cluster, sizes);
     for id in [0, 2] {
         cluster.restore(id, &MemoryDisk::default());
     }
+    cluster.run_for(20 * SECOND);
+    assert_eq!(cluster.values(1, "late"), [""; 0]);
+    let loss = cluster.node(1).possible_loss().expect("it is reported");
+    assert!(loss.ranges.contains(key("late").token()));
+}
+
+#[test]
+fn two_nodes_that_have_always_stored_every_write_report_no_loss() {
+    for has_lost_only_log in [false, true] {
+        let mut cluster = Cluster::new(2);
+        cluster.write(0, put("kept", "v"));
+        cluster.run_for(SECOND);
+        let disk = match has_lost_only_log {
+            true => without_log(cluster.snapshot(1)),
+            false => MemoryDisk::default(),
+        };
+        cluster.restore(1, &disk);
+        cluster.run_for(20 * SECOND);
+        assert_eq!(cluster.values(1, "kept"), ["v"]);
+        assert!((0..2).all(|id| cluster.node(id).possible_loss().is_none()));
+    }
+}
+
+#[test]
+fn two_nodes_report_the_loss_of_a_write_from_before_w_was_raised() {
+    let mut cluster = Cluster::new(2);
+    cluster.configure(Parameter::ANTI_ENTROPY, 0);
+    let mut sizes = Settings::DEFAULT.quorum_config();
+    (sizes.replication.n, sizes.w) = (2, 1);
+    change_quorums(&mut cluster, sizes);
+    cluster.isolated.insert(1);
+    let outcome = cluster.request(0, put("late", "v"));
+    assert!(matches!(outcome, Outcome::Stored(_)), "{outcome:?}");
+    cluster.run_for(2 * SECOND);
+    cluster.isolated.clear();
+    cluster.run_for(2 * SECOND);
+    change_quorums(&mut cluster, Settings::DEFAULT.quorum_config());
+    cluster.restore(0, &MemoryDisk::default());
     cluster.run_for(20 * SECOND);
     assert_eq!(cluster.values(1, "late"), [""; 0]);
     let loss = cluster.node(1).possible_loss().expect("it is reported");

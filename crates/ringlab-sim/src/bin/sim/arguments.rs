@@ -36,6 +36,7 @@ pub(crate) enum Mode {
     UnsafeRestores,
     Conditional,
     Api,
+    TwoNodes,
     Legacy,
 }
 
@@ -46,6 +47,7 @@ impl Mode {
             Self::UnsafeRestores => Trial::from_seed(seed).with_unsafe_restores(),
             Self::Conditional => Trial::from_seed(seed).with_conditional_writes(),
             Self::Api => Trial::api_from_seed(seed),
+            Self::TwoNodes => Trial::two_nodes_from_seed(seed),
             Self::Legacy => Trial::from(&Script::from_seed(seed)),
         }
     }
@@ -57,14 +59,15 @@ impl Mode {
             Self::UnsafeRestores => " --unsafe-restores",
             Self::Conditional => " --conditional",
             Self::Api => " --api",
+            Self::TwoNodes => " --two-nodes",
             Self::Legacy => " --legacy",
         }
     }
 }
 
 pub(crate) const USAGE: &str = "\
-usage: sim --seeds A..B [--until-failure] [--no-shrink] [--api | --legacy | --unsafe-restores | --conditional]
-       sim --seed S [--keep 3,7-9] [--export FILE] [--api | --legacy | --unsafe-restores | --conditional]
+usage: sim --seeds A..B [--until-failure] [--no-shrink] [--api | --legacy | --unsafe-restores | --conditional | --two-nodes]
+       sim --seed S [--keep 3,7-9] [--export FILE] [--api | --legacy | --unsafe-restores | --conditional | --two-nodes]
        sim --check FILE
        sim --link URL [--keys FILE]";
 
@@ -85,6 +88,7 @@ pub(crate) fn parse(mut parser: lexopt::Parser) -> Result<Task, lexopt::Error> {
             Long("no-shrink") => shrinks = false,
             Long("conditional") => mode = Mode::Conditional,
             Long("api") => mode = Mode::Api,
+            Long("two-nodes") => mode = Mode::TwoNodes,
             Long("legacy") => mode = Mode::Legacy,
             Long("unsafe-restores") => mode = Mode::UnsafeRestores,
             _ => return Err(argument.unexpected()),

@@ -356,3 +356,30 @@ fn restored_node_delivers_hints_to_peers_that_are_steps_ahead() {
         ],
     );
 }
+
+/// The restored node knows only one peer, which the operator's request declares lost. The nodes that have
+/// joined since know later layouts.
+#[test]
+fn restored_claimant_asks_unlisted_peers_before_it_plans_a_change() {
+    for (seed, steps) in [
+        (9_103_485, "40,42,70,215"),
+        (9_105_374, "15,162,178,258-259"),
+    ] {
+        let mut trace = Vec::new();
+        {
+            let trial = Trial::two_nodes_from_seed(seed);
+            let mut record = |line: String| trace.push(line);
+            let mut run = Run::new(&trial, Some(&mut record));
+            run.run_safety_phase(&steps.parse().unwrap());
+            run.run_liveness_phase();
+            assert_eq!(run.verdict().violations, [], "seed {seed}");
+        }
+        let mut lines = trace.iter();
+        for text in [
+            "lost: [NodeId(1)]",
+            r#"node 0: DataLost { cause: "the data is an older copy"#,
+        ] {
+            assert!(lines.any(|line| line.contains(text)), "seed {seed}: {text}");
+        }
+    }
+}

@@ -93,6 +93,16 @@ fn exported_histories_pass_the_history_checker() {
     }
 }
 
+#[test]
+#[ignore = "long campaign"]
+fn two_nodes_warn_of_every_write_that_they_lose() {
+    for seed in 0..SEEDS.min(40) {
+        let verdict = Trial::two_nodes_from_seed(seed).run(&Keep::All);
+        let replay = format!("replay: cargo xtask sim --seed {seed} --two-nodes");
+        assert_eq!(verdict.violations, [], "{replay}");
+    }
+}
+
 /// Runs a seed with conditional writes, after `prepare`. Returns the violations and the number of
 /// writes that succeeded with a tag.
 fn race_writes(seed: u64, prepare: impl FnOnce(&mut Run<'_>)) -> (Vec<Violation>, usize) {

@@ -18,6 +18,30 @@ const CLOCK_ERROR_DAYS_MAX: u32 = 3;
 const DAY_SECONDS: i64 = 24 * 60 * 60;
 
 impl Trial {
+    /// Generates a trial that starts with two nodes, both of which must store each write. One of them
+    /// is damaged before the layout first changes, and the store must warn of every write that it loses.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn two_nodes_from_seed(seed: u64) -> Self {
+        let mut trial = Self::with_common_steps(seed);
+        let mut rng = SimRng::new(seed ^ SALT.rotate_left(48));
+        trial.setup.nodes = 2;
+        trial.has_widespread_damage = true;
+        let settings = &mut trial.setup.settings;
+        let quorums = [(3, 2, 2), (2, 2, 2), (2, 1, 2)];
+        (settings.replication.n, settings.r, settings.w) = quorums[rng.up_to(2) as usize];
+        settings.strictness = Strictness::Strict;
+        trial.keep_noticeable_faults(|setting| setting != Setting::Strictness);
+        let damaged_at = trial.draw_time(&mut rng);
+        trial.steps.retain(|(at, action)| match action {
+            TrialAction::Script(Action::Move(_) | Action::Choose(..)) => *at > damaged_at,
+            _ => true,
+        });
+        trial.add_damage(damaged_at, &mut rng);
+        trial.steps.sort_by_key(|(at, _)| *at);
+        trial
+    }
+
     /// Wipes, restores and truncates the logs of two or three nodes at about the same time, once or
     /// twice. That can lose writes, so the run requires only that the store says where.
     ///

@@ -8,6 +8,9 @@ use crate::store::model::quorum::QuorumConfig;
 
 use super::{ActiveChange, Layout, Step};
 
+/// The version of the layout that a cluster is founded with.
+const FIRST_VERSION: u64 = 1;
+
 /// A ring and its quorum config, which together determine where each key is stored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Placement {
@@ -94,6 +97,20 @@ impl Layout {
             }
         });
         (self.placement(), other)
+    }
+
+    /// Returns the fewest copies that an acknowledged write has in `placement`, which is one of this
+    /// layout's.
+    pub(crate) fn min_copies_in(&self, placement: &Placement) -> u32 {
+        let quorum = placement.effective_quorum();
+        let is_first = self.version == FIRST_VERSION && *placement == self.placement;
+        if is_first && quorum.w as usize == placement.ring.storage_nodes() {
+            // No write was made under other quorums, and these require every node.
+            return quorum.w;
+        }
+        // A change copies only what its effective quorums need. So an earlier write can have fewer
+        // copies than W, and in a cluster with fewer than N nodes, fewer than the configured R suggests.
+        quorum.min_copies()
     }
 
     /// Returns whether `node` serves `token`. Owners in both rings serve it until a change ends,
