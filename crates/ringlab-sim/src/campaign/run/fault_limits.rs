@@ -76,12 +76,15 @@ impl Run<'_> {
     fn has_survivor(&self, victim: NodeId) -> bool {
         let state = self.cluster_state();
         let stage = state.layout.stage();
+        let is_only_peer = self.cluster.nodes().count() == 2;
         state.serving().any(|(id, _)| {
             let node = self.cluster.node(id);
             let is_current = node.and_then(Node::layout).map(Layout::stage) == Some(stage);
             let is_settled_member = state.layout.last_settled().1.ring.node(id).is_some();
             let stays = id != victim && !self.operator.is_removal_requested(id);
-            stays && is_current && is_settled_member && state.problem(id).is_none()
+            // A refilled node whose disk has failed may know the layout only until it restarts.
+            let may_forget = is_only_peer && !node.is_some_and(Node::is_storage_healthy);
+            stays && is_current && is_settled_member && !may_forget && state.problem(id).is_none()
         })
     }
 
