@@ -127,12 +127,11 @@ impl MembershipState {
         }
         self.cancel_deferred(out);
         let layout = self.layout.as_ref().ok_or(ChangeError::NotInCluster)?;
-        // They are asked only once, because an operator cannot declare lost a node that is not listed.
-        let mut unlisted = std::mem::take(&mut self.unlisted_peers);
         if !cx.replica.damage().is_restored() {
             // The resync has confirmed the layout.
-            unlisted.clear();
+            self.unlisted_peers.clear();
         }
+        let unlisted = self.unlisted_peers.iter().copied();
         let peers = layout.reads().nodes().map(|node| node.id).chain(unlisted);
         let peers = peers.filter(|node| *node != self.id && !request.lost().contains(node));
         let pending = Pending {
@@ -263,6 +262,8 @@ impl MembershipState {
         out: &mut Outbox<'_>,
     ) -> Option<SettingsRequest> {
         let pending = self.stop_poll(out)?;
+        // They hold up only one poll, because an operator cannot declare lost a node that is not listed.
+        self.unlisted_peers.clear();
         let origin = pending.origin;
         let version = self.layout.as_ref().map(|layout| layout.stage().version);
         // If this node has caught up meanwhile, the result is about the members of an old layout.

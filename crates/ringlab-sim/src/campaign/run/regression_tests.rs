@@ -364,6 +364,7 @@ fn restored_claimant_asks_unlisted_peers_before_it_plans_a_change() {
     for (seed, steps) in [
         (9_103_485, "40,42,70,215"),
         (9_105_374, "15,162,178,258-259"),
+        (9_307_059, "107,157,179,226"),
     ] {
         let mut trace = Vec::new();
         {
@@ -376,8 +377,8 @@ fn restored_claimant_asks_unlisted_peers_before_it_plans_a_change() {
         }
         let mut lines = trace.iter();
         for text in [
-            "lost: [NodeId(1)]",
-            r#"node 0: DataLost { cause: "the data is an older copy"#,
+            "lost: [NodeId(",
+            r#"DataLost { cause: "the data is an older copy"#,
         ] {
             assert!(lines.any(|line| line.contains(text)), "seed {seed}: {text}");
         }
