@@ -38,6 +38,12 @@ impl Trial {
             _ => true,
         });
         trial.add_damage(damaged_at, &mut rng);
+        for (_, action) in &mut trial.steps {
+            // A single peer cannot be relied on to notice a restore, since its own disk may be full.
+            if let TrialAction::Restore { is_flagged, .. } = action {
+                *is_flagged = true;
+            }
+        }
         trial.steps.sort_by_key(|(at, _)| *at);
         trial
     }
