@@ -79,7 +79,7 @@ use crate::store::{Config, Node, Sequencer};
 ///
 /// The data is gone when the cluster is dropped. A clone is independent, but shares the memory of
 /// what neither has changed. Its writes get ETags and contexts of their own. For a
-/// durable store with the same methods, see `Database` in the crate `ringlab-server`. For latency,
+/// durable store with the same methods, see `Database` in the crate `ringlab-db`. For latency,
 /// partitions and random faults, see the crate `ringlab-sim`.
 #[derive(Clone)]
 pub struct Cluster {

@@ -1,6 +1,6 @@
 //! The options, results and errors of reads and writes.
 //!
-//! [`Cluster`](crate::Cluster) and the durable `Database` of the crate `ringlab-server` share these
+//! [`Cluster`](crate::Cluster) and the durable `Database` of the crate `ringlab-db` share these
 //! types, and have the rules and limits of the server's HTTP API.
 //!
 //! | Limit | Value |

@@ -1,5 +1,5 @@
 //! The options of reads, writes and listings. Their hidden methods pass them to the rules in
-//! [`api`](crate::store::api), for the stores in this crate and in `ringlab-server`.
+//! [`api`](crate::store::api), for the stores in this crate and in `ringlab-db`.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 

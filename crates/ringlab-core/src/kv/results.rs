@@ -167,7 +167,7 @@ fn check_no_siblings(values: usize) -> Result<()> {
     Err(Code::Conflict.error(message).into())
 }
 
-/// Converts a deadline, for the stores in this crate and in `ringlab-server`.
+/// Converts a deadline, for the stores in this crate and in `ringlab-db`.
 #[must_use]
 pub fn system_time(unix_millis: u64) -> Option<SystemTime> {
     UNIX_EPOCH.checked_add(Duration::from_millis(unix_millis))
