@@ -384,3 +384,11 @@ fn restored_claimant_asks_unlisted_peers_before_it_plans_a_change() {
         }
     }
 }
+
+/// The node is paused while it is down, and the operator changes a setting as soon as it resumes.
+#[test]
+fn node_that_was_paused_before_its_start_gets_no_command_before_it() {
+    let keep = "17,33,80,157,232".parse().unwrap();
+    let verdict = Trial::two_nodes_from_seed(9_316_696).run(&keep);
+    assert_eq!(verdict.violations, []);
+}

@@ -58,6 +58,11 @@ impl Cluster {
         let duration = self.now.since(since);
         self.record(|| Observed::Resumed(node, duration));
         for input in queued {
+            // Commands are not scheduled, so one could otherwise reach the node before its start.
+            if self.is_server() && matches!(input, Input::Start) {
+                self.handle(node, input);
+                continue;
+            }
             self.schedule
                 .push(self.now, ScheduledEvent::Input(node, input));
         }
