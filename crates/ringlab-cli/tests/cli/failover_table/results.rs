@@ -58,11 +58,11 @@ impl Runs {
 
     /// Describes each count in which this build is worse than the `releases`.
     pub(super) fn regressions(&self, releases: &[Self]) -> Vec<String> {
+        // A fault that loses writes can also cause a stale read, and may spare one release in its few runs.
+        let is_harmless = releases.iter().all(Self::has_only_right_results);
         let mut findings = Vec::new();
         for (index, ours) in self.columns.iter().enumerate() {
-            let is_flawless = |release: &Self| release.columns[index].max() == 0;
-            // A fault that can lose writes may spare one release in all of its few runs.
-            let allows_none = ours.is_wrong_result && releases.iter().all(is_flawless);
+            let allows_none = ours.is_wrong_result && is_harmless;
             for release in releases {
                 let theirs = &release.columns[index];
                 if ours.exceeds(theirs) || (allows_none && ours.max() > 0) {
@@ -71,6 +71,11 @@ impl Runs {
             }
         }
         findings
+    }
+
+    fn has_only_right_results(&self) -> bool {
+        let is_wrong = |column: &Column| column.is_wrong_result && column.max() > 0;
+        !self.columns.iter().any(is_wrong)
     }
 }
 
@@ -147,4 +152,19 @@ fn an_intermittent_loss_or_stale_read_is_a_regression() {
         assert!(!is_regression(set, [0, 1, 0], &[none, [0, 0, 1]]));
         assert!(!is_regression(set, [20, 24, 28], &[[14, 18, 22]]));
     }
+}
+
+#[test]
+fn a_single_stale_read_is_no_regression_where_the_release_loses_writes() {
+    let runs = |stale: [u32; 3]| {
+        let counts = stale.map(|stale_reads| Counts {
+            lost_writes: 100,
+            stale_reads,
+            ..Counts::default()
+        });
+        Runs::new(Path::new("ringlab"), counts.to_vec())
+    };
+    let release = [runs([0, 0, 0])];
+    assert!(runs([0, 0, 1]).regressions(&release).is_empty());
+    assert!(!runs([50, 50, 0]).regressions(&release).is_empty());
 }
