@@ -1,6 +1,7 @@
 //! A store inside the calling program, with no listener.
 
 mod lifecycle;
+mod pacing;
 mod directories;
 mod keys;
 mod watch;
@@ -55,7 +56,8 @@ use crate::{Config, Error, advice};
 /// The store works on threads of its own, so any executor can await these methods, with or without
 /// Tokio. A future that is dropped, or no longer polled, holds up no other call and no `close`. A get whose
 /// replicas are idle, and have the same record in memory, is answered on the caller's thread instead. It
-/// takes only read locks there, and never waits for a node or reads the disk.
+/// takes only read locks there, and never waits for a node or reads the disk. During a write, it
+/// now and then lets other threads have its core.
 ///
 /// A write to a data directory returns once W nodes have synced it. Dropping a future or every handle
 /// loses no such write. A write whose future is dropped earlier may or may not be stored.

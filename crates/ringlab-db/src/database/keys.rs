@@ -1,9 +1,6 @@
 //! A database's reads, writes, listings and counters.
 
-use std::cell::Cell;
-use std::future::poll_fn;
 use std::sync::Arc;
-use std::task::Poll;
 use std::time::{Duration, Instant, SystemTime};
 
 use ringlab_core::kv::{
@@ -17,9 +14,6 @@ use super::Database;
 use super::lifecycle::Open;
 use crate::api_error::ApiResult;
 
-/// How many gets a thread makes before one lets its executor run something else.
-const GETS_PER_YIELD: u32 = 64;
-
 /// # Keys
 impl Database {
     /// Returns a key's value, or `None` if it is missing or has expired.
@@ -30,7 +24,7 @@ impl Database {
     /// only from writes with a context, and from quorums that need not overlap.
     pub async fn get(&self, key: impl AsRef<[u8]>) -> kv::Result<Option<Bytes>> {
         let key = key.as_ref();
-        yield_now_and_then().await;
+        self.state.pacing.before_get().await;
         if let Some((record, _)) = self.read_directly(key, Quorum::default()) {
             return kv::only_value(&record);
         }
@@ -59,7 +53,7 @@ impl Database {
         options: ReadOptions,
     ) -> kv::Result<Versions> {
         let operation = options.into_operation(key.as_ref())?;
-        yield_now_and_then().await;
+        self.state.pacing.before_get().await;
         if let Operation::Read(key, quorum) = &operation
             && let Some((record, deployment)) = self.read_directly(key, *quorum)
         {
@@ -242,22 +236,4 @@ impl Database {
         };
         self.state.call(false, fill).await
     }
-}
-
-/// A get that is answered at once never has to wait. Without this, a loop that polls a key could keep the task
-/// that is to write it from ever running. It works on any executor.
-async fn yield_now_and_then() {
-    thread_local! {
-        static GETS: Cell<u32> = const { Cell::new(0) };
-    }
-    GETS.set((GETS.get() + 1) % GETS_PER_YIELD);
-    let mut must_yield = GETS.get() == 0;
-    let poll = poll_fn(|context| {
-        if !std::mem::take(&mut must_yield) {
-            return Poll::Ready(());
-        }
-        context.waker().wake_by_ref();
-        Poll::Pending
-    });
-    poll.await;
 }

@@ -15,6 +15,7 @@ use tokio::task::AbortHandle;
 use tokio::time::timeout;
 
 use super::directories::{self, Users};
+use super::pacing::Pacing;
 use super::{closed, for_library};
 use crate::api_error::ApiResult;
 use crate::backend::{BULK_SLOTS, Backend, Scheduler, Shared};
@@ -28,6 +29,7 @@ use crate::{Config, Error};
 pub(super) struct State {
     open: Weak<Open>,
     progress: Progress,
+    pub(super) pacing: Pacing,
 }
 
 /// How far a database is from being closed.
@@ -76,6 +78,7 @@ impl State {
                 closing: is_closing.subscribe(),
                 stopped,
             },
+            pacing: Pacing::default(),
         };
         let opening = Opening {
             earlier_users: directories::register(&config, &state.progress),
@@ -111,6 +114,7 @@ impl State {
         T: Send + 'static,
         F: Future<Output = ApiResult<T>> + Send + 'static,
     {
+        let _writing = is_write.then(|| self.pacing.begin_write());
         let task = {
             let open = self.enter()?;
             open.runtime.spawn(call(open.clone()))
