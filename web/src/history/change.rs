@@ -131,7 +131,8 @@ impl<'a> Change<'a> {
             .map_or(0, |index| self.after.held.ring.before[index] + added)
     }
 
-    /// Returns the most copies that the new layout can give a node, now that there are `total` keys.
+    /// Returns an upper bound on the keys that `node` holds after this change. `total` is the current
+    /// number of keys, and any that were added since the change was counted may all be on this node.
     pub(crate) fn most_held_after(self, node: NodeId, total: u64) -> u64 {
         let added = total.saturating_sub(self.after.total());
         self.after

@@ -33,7 +33,7 @@ pub(super) struct Pending {
 #[derive(Clone, Copy)]
 pub(super) enum Fate {
     Stored,
-    /// Its key has a value, which an import of missing keys keeps.
+    /// Not stored, because the import restores only missing keys, and this key already has a value.
     Kept,
     /// Another record had failed, so this one was not tried.
     Abandoned,

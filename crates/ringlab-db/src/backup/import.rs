@@ -148,7 +148,8 @@ impl Import {
         Ok(())
     }
 
-    /// Handles a record whose siblings the store would reduce to one value.
+    /// Skips a record with several concurrent values, of which this store could keep only one. Fails
+    /// unless the import may skip such records.
     fn skip(&mut self, key: String, siblings: usize) -> ApiResult<()> {
         if !self.options.skips_siblings {
             return Err(Code::TooManySiblings.error(format!(

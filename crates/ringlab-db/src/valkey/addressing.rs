@@ -33,7 +33,7 @@ pub(super) struct Addressing<'a> {
     pub(super) uses_tls: bool,
     /// The address at which a node has described the cluster.
     pub(super) source: &'a Address,
-    /// The address in the URL.
+    /// The host and port of the configured Valkey URL.
     pub(super) seed: &'a Address,
 }
 

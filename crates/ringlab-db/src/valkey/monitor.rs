@@ -118,7 +118,7 @@ impl Monitor {
     }
 
     /// Returns the slots that the node at `address` is sending away, each with the id of its target.
-    /// Only the nodes involved know of a migration.
+    /// `CLUSTER NODES` shows a migration only on its source and target, so this asks that node itself.
     pub(super) async fn migrations(&self, address: &Address) -> RedisResult<Vec<(u16, String)>> {
         let parse = |field: &str| {
             let (slot, target) = field.trim_matches(['[', ']']).split_once("->-")?;
@@ -187,8 +187,8 @@ impl Monitor {
         EndpointType::of_redirect(reply.err()?.redirect_node()?.0, nodes)
     }
 
-    /// Gives each node its address, and adds the answers there of those that the cluster has not flagged.
-    /// A node keeps an address for as long as it is up there.
+    /// Chooses each node's address from its candidates, and adds their replies to `INFO` to `answers`. A
+    /// node that was up at the last refresh keeps its address. One that the cluster has flagged is not asked.
     async fn choose_addresses(&self, nodes: &mut [Node], answers: &mut Answers) {
         let known = self.topology();
         let (mut addresses, mut undecided) = (Vec::new(), Vec::new());

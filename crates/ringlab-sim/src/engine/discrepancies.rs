@@ -26,7 +26,8 @@ pub(super) enum Discrepancy {
 }
 
 impl Discrepancy {
-    /// Returns the load to count in place of the acknowledged one, if they differ.
+    /// Returns the key's load according to the disks, or `None` if the load according to its acknowledged
+    /// writes is still the one to count.
     pub(super) fn load(&self) -> Option<Load> {
         match self {
             Self::Created(load) => Some(*load),

@@ -469,7 +469,7 @@ impl Run {
         }
     }
 
-    /// Lets the last change include the keys that come or go before it has moved them.
+    /// Counts the running layout change's keys again, if any were put or deleted before it moved them.
     fn recount_change(&mut self) {
         // An application's calls are too many to count all keys again for each.
         if !self.engine.is_changing() || self.last_action == Some(ActionKind::Other) {

@@ -34,7 +34,7 @@ pub(crate) fn pending(state: &EngineState) -> Option<Pending> {
     Some(Pending { id, progress })
 }
 
-/// Returns whether the coordinator has yet to mark down a node that cannot answer it.
+/// Returns whether some node cannot answer the coordinator, but has not been marked as down yet.
 pub(crate) fn has_undetected_fault(state: &EngineState) -> bool {
     let mut rows = state.nodes.get().into_iter().flat_map(present);
     rows.any(|row| {

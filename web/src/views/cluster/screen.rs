@@ -21,7 +21,7 @@ pub(crate) enum Part {
     Guide,
     /// The tabs of the side panel, and the timeline.
     Panels,
-    /// Live figures and the running change, beside the headline.
+    /// The live metrics and the progress of a running layout change, shown beside the headline.
     Vitals,
     /// The column beside the ring that zooms, finds keys and describes the selection. Without it,
     /// the selection and the legend are below the picture.

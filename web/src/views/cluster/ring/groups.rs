@@ -58,7 +58,7 @@ impl Disks {
     }
 }
 
-/// The latest change of the layout.
+/// What the ring panel shows of the latest layout change, such as a node joining or leaving.
 #[derive(Clone, PartialEq)]
 pub(super) struct LastChange {
     /// When it began, if it moves copies between nodes.
