@@ -3,6 +3,7 @@
 mod effects;
 mod entry;
 mod flows;
+mod key_set;
 mod members;
 mod observed;
 
@@ -15,6 +16,7 @@ use ringlab_core::store::protocol::layout::Placement;
 pub(crate) use self::effects::Before;
 pub(crate) use self::flows::modulo_owners;
 use self::flows::{Change, Counter, Moves};
+use self::key_set::KeySet;
 use super::Engine;
 use super::contents::Contents;
 use super::loss::only;
@@ -29,6 +31,8 @@ pub(crate) struct History {
     entries: Vec<Arc<HistoryEntry>>,
     /// The spec of each entry. Keeping their rings would take far more memory.
     specs: Vec<Arc<ClusterSpec>>,
+    /// The keys that each entry has counted.
+    key_sets: Vec<Arc<KeySet>>,
     /// The ring of the last entry.
     ring: Arc<Ring>,
     /// The engine's count of changes when it was last observed.
@@ -43,6 +47,7 @@ impl History {
         let mut history = Self {
             entries: Vec::new(),
             specs: Vec::new(),
+            key_sets: Vec::new(),
             ring: engine.ring.clone(),
             changes_begun: engine.changes_begun,
             next_id: 0,
@@ -108,6 +113,16 @@ impl History {
         Some(&self.entries[self.last_change()?])
     }
 
+    /// Returns the keys that the entry at `index` has counted.
+    pub(crate) fn keys_at(&self, index: usize) -> &KeySet {
+        &self.key_sets[index]
+    }
+
+    /// Returns the keys that the last change of layout has counted.
+    pub(crate) fn keys_of_latest_change(&self) -> Option<&KeySet> {
+        Some(self.keys_at(self.last_change()?))
+    }
+
     /// Counts the last change again, with the present keys. O(points + keys).
     pub(crate) fn recount_change(&mut self, engine: &Engine) {
         let Some(index) = self.last_change() else {
@@ -138,6 +153,7 @@ impl History {
             held.named = change.named(&held.names);
         }
         self.entries[index] = Arc::new(recounted);
+        self.key_sets[index] = Arc::new(KeySet::of(&engine.contents));
     }
 
     /// Records a rebuild. An undo takes its change out of the history.
@@ -281,8 +297,10 @@ impl History {
         if self.entries.len() > HISTORY_MAX {
             self.entries.remove(0);
             self.specs.remove(0);
+            self.key_sets.remove(0);
         }
         self.specs.push(engine.spec.clone());
+        self.key_sets.push(Arc::new(KeySet::of(&engine.contents)));
         self.ring = engine.ring.clone();
         self.next_id += 1;
         Arc::make_mut(self.entries.push_mut(Arc::new(entry)))
@@ -292,7 +310,8 @@ impl History {
     /// before it.
     fn retract(&mut self, index: usize) -> Cause {
         let removed = self.entries.split_off(index);
-        for fault in &removed[1..] {
+        let removed_keys = self.key_sets.split_off(index);
+        for (fault, keys) in removed.iter().zip(removed_keys).skip(1) {
             let base = self.last();
             let mut members = base.members.clone();
             for member in &mut members {
@@ -312,6 +331,7 @@ impl History {
                 entry.running_totals = base.running_totals;
                 entry.held.running_totals = base.held.running_totals;
                 self.entries.push(Arc::new(entry));
+                self.key_sets.push(keys);
             }
         }
         self.specs.truncate(index);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use ringlab_core::ring::hash::token;
 
 use super::{ownership, sample};
-use crate::engine::protocol::{HistoryEntry, HistoryUpdate, NAMED_KEYS_MAX};
+use crate::engine::protocol::{HistoryEntry, HistoryUpdate};
 use crate::lab::protocol::PastChange;
 use crate::lab::run::Run;
 
@@ -40,12 +40,9 @@ impl SentHistory {
         sample.lost = sample.lost_names.iter().map(|key| token(key)).collect();
         // A lost key may have been put again since.
         sample.keys.retain(|key| !sample.lost.contains(&key.token));
-        if entry.total() <= NAMED_KEYS_MAX {
-            // The change did nothing to the keys that were put after it.
-            sample
-                .keys
-                .retain(|key| entry.held.names.contains(&key.key));
-        }
+        // The change did nothing to the keys that were put after it.
+        let (counted, preloaded) = (run.history.keys_at(index), run.engine.keyspace());
+        (sample.keys).retain(|key| counted.contains(&key.key, key.token, preloaded));
         for key in &mut sample.keys {
             key.replicas = after.preference_list(key.token, new).to_vec();
             key.set_former(&before.preference_list(key.token, old));

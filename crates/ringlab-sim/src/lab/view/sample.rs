@@ -5,7 +5,7 @@ use ringlab_core::ring::{Ring, TokenRange};
 use ringlab_core::store::health::Health;
 use ringlab_core::store::model::pair::Key;
 
-use crate::engine::protocol::{NAMED_KEYS_MAX, Snapshot};
+use crate::engine::protocol::Snapshot;
 use crate::engine::{COORDINATOR, Engine, modulo_owners};
 use crate::lab::protocol::{KeyReplicas, KeySample, KeyState, SampledKey};
 use crate::lab::run::Run;
@@ -98,9 +98,8 @@ pub(super) fn at_token(run: &Run, token: Token, health: &Health) -> Option<(Samp
 fn place(run: &Run, key: &mut SampledKey) {
     let engine = &run.engine;
     key.replicas = engine.planned_replicas(key.token);
-    let was_absent = (run.history.latest_change()).is_some_and(|change| {
-        change.total() <= NAMED_KEYS_MAX && !change.held.names.contains(&key.key)
-    });
+    let was_absent = (run.history.keys_of_latest_change())
+        .is_some_and(|keys| !keys.contains(&key.key, key.token, engine.keyspace()));
     if was_absent && engine.has_switched_reads() {
         // It was put straight on its new owners, and so has not moved.
         key.from = key.to;

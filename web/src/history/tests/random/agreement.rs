@@ -235,3 +235,28 @@ fn a_put_that_meets_an_undetected_crash_says_so_until_gossip_detects_it() {
         assert!(request(page, put("city")).contains("succeeded"));
     }
 }
+
+#[test]
+fn a_key_that_is_put_after_a_change_is_not_drawn_as_moved() {
+    let moved = |page: &Page| {
+        let keys = page.state.sample.get().unwrap().keys.iter();
+        BTreeSet::from_iter(keys.filter(|it| it.from != it.to).map(|it| it.key.clone()))
+    };
+    // The result names the keys, only the picture does, and neither does.
+    for keys in [12, NAMED_KEYS_MAX as u32, 100] {
+        let page = &mut open(keys);
+        request(page, put("city"));
+        page.send(add(), 8_000);
+        let before = moved(page);
+        let new_keys = (0..).map(|number| format!("new{number}"));
+        let truth = Truth::of(page);
+        let mut on_new_node = new_keys.filter(|key| {
+            let token = ringlab_core::ring::hash::token(key.as_bytes());
+            truth.replicas(token) == [NodeId(5)]
+        });
+        let key = on_new_node.next().unwrap();
+        request(page, put(&key));
+        assert_eq!(holders(page, &key), [NodeId(5)]);
+        assert_eq!(moved(page), before, "with {keys} keys");
+    }
+}
