@@ -142,7 +142,12 @@ impl Buffers {
         body: Body,
         limit: usize,
     ) -> ApiResult<(Vec<u8>, Reservation)> {
-        let too_large = || Code::TooLarge.error(format!("the body exceeds {limit} bytes"));
+        let too_large = || {
+            Code::TooLarge.error(format!(
+                "the body exceeds {limit} bytes; send less, for example by dividing a value among \
+                 several keys, or a list among several requests"
+            ))
+        };
         if body.size_hint().lower() > limit as u64 {
             return Err(too_large());
         }
