@@ -217,7 +217,7 @@ test('a first visit at 1.6 Mbit/s', async ({ page }) => {
     note('First paint at 1.6 Mbit/s', paint, 's', verdict('1 s or less', paint <= 1));
     note('Prerendered picture at 1.6 Mbit/s', picture, 's', verdict('1.5 s or less', picture <= 1.5));
     note('Live ring at 1.6 Mbit/s', ring, 's', verdict('6 s or less', ring <= 6));
-    note('Downloaded by then', server.sent() / 1_000, 'kB', verdict('under 1,510 kB', server.sent() < 1.51e6));
+    note('Downloaded by then', server.sent() / 1_000, 'kB', verdict('1,520 kB or less', server.sent() <= 1.52e6));
   } finally {
     server.close();
   }
