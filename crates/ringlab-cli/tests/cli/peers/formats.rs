@@ -13,7 +13,7 @@ use crate::support::{Server, files, wait_until};
 
 const WITHOUT_CHECKSUMS: &str = "0.3.0";
 const WITH_CHECKSUMS: &str = "0.4.0";
-const FIXTURES: [&str; 7] = [
+const FIXTURES: [&str; 8] = [
     WITHOUT_CHECKSUMS,
     WITH_CHECKSUMS,
     "0.5.0",
@@ -21,6 +21,7 @@ const FIXTURES: [&str; 7] = [
     "0.7.0",
     "0.8.0",
     "0.9.0",
+    "1.0.0",
 ];
 const SECRET: &str = "--cluster-secret=test.secret";
 const MAY_BE_A_COPY: &str = "may be a copy";

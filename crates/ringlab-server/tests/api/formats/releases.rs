@@ -16,13 +16,13 @@ use crate::harness::{TestServer, read_files, replace_files};
 /// Each key's sorted siblings, as content types and bytes.
 type Contents = BTreeMap<String, Vec<(String, Vec<u8>)>>;
 
-const RELEASES: [&str; 10] = [
+const RELEASES: [&str; 11] = [
     "b63fe00", "83ff498e", "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0",
-    "0.9.0",
+    "0.9.0", "1.0.0",
 ];
 /// Those that have deadlines, ETags and the settings of protocol level 2.
-const LEVEL_2_RELEASES: [&str; 9] = [
-    "83ff498e", "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0",
+const LEVEL_2_RELEASES: [&str; 10] = [
+    "83ff498e", "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0",
 ];
 /// The deadline of `note` in those releases.
 const IN_2200: u64 = 7_258_118_400_000;

@@ -9,12 +9,12 @@ use serde_json::json;
 use super::{fixture, processes, restored, siblings};
 use crate::harness::{TestServer, read_files};
 
-const RELEASES: [&str; 8] = [
-    "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0",
+const RELEASES: [&str; 9] = [
+    "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0",
 ];
 /// Those that have key files, `counts` and `touch`.
-const SINCE_0_3_0: [&str; 7] = [
-    "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0",
+const SINCE_0_3_0: [&str; 8] = [
+    "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0",
 ];
 const TOUCHED: [(&str, &str); 2] = [
     ("typed", "text/plain"),
