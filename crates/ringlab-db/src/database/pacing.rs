@@ -12,6 +12,12 @@ const GETS_PER_TASK_YIELD: u32 = 64;
 /// gives a writer more puts, and readers fewer gets.
 const GETS_PER_THREAD_YIELD: u32 = 128;
 
+thread_local! {
+    /// The gets that this thread has made since it last began a write. A thread that also writes has to
+    /// wait anyway, so yielding would only slow it down.
+    static GETS: Cell<u32> = const { Cell::new(0) };
+}
+
 /// Counts a database's writes in progress.
 #[derive(Default)]
 pub(super) struct Pacing {
@@ -23,20 +29,15 @@ pub(super) struct Writing<'a>(&'a Pacing);
 
 impl Pacing {
     pub(super) fn begin_write(&self) -> Writing<'_> {
+        GETS.set(0);
         self.writes.fetch_add(1, Relaxed);
         Writing(self)
     }
 
     /// Yields now and then. It works on any executor.
     pub(super) async fn before_get(&self) {
-        thread_local! {
-            static GETS: Cell<u32> = const { Cell::new(0) };
-        }
-        let gets = GETS.get().wrapping_add(1);
-        GETS.set(gets);
-        // A write passes through several threads. With more busy readers than cores, each of those would
-        // wait for the readers' time slices to end.
-        if gets.is_multiple_of(GETS_PER_THREAD_YIELD) && self.writes.load(Relaxed) > 0 {
+        let gets = count_get();
+        if self.must_yield_thread(gets) {
             thread::yield_now();
         }
         // A loop that polls a key could otherwise keep the task that is to write it from ever running.
@@ -50,10 +51,44 @@ impl Pacing {
         });
         poll.await;
     }
+
+    /// A write passes through several threads. With more busy readers than cores, each of those would
+    /// wait for the readers' time slices to end.
+    fn must_yield_thread(&self, gets: u32) -> bool {
+        gets.is_multiple_of(GETS_PER_THREAD_YIELD) && self.writes.load(Relaxed) > 0
+    }
 }
 
 impl Drop for Writing<'_> {
     fn drop(&mut self) {
         self.0.writes.fetch_sub(1, Relaxed);
+    }
+}
+
+/// Adds one to [`GETS`], and returns the sum.
+fn count_get() -> u32 {
+    GETS.set(GETS.get().wrapping_add(1));
+    GETS.get()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_thread_yields_only_during_a_write_and_only_if_it_keeps_reading() {
+        let pacing = Pacing::default();
+        let yields_in = |gets| {
+            let yields = (0..gets).filter(|_| pacing.must_yield_thread(count_get()));
+            yields.count()
+        };
+        let writing = pacing.begin_write();
+        assert_eq!(yields_in(3 * GETS_PER_THREAD_YIELD), 3);
+        for _ in 0..3 {
+            drop(pacing.begin_write());
+            assert_eq!(yields_in(GETS_PER_THREAD_YIELD - 1), 0);
+        }
+        drop(writing);
+        assert_eq!(yields_in(3 * GETS_PER_THREAD_YIELD), 0);
     }
 }
