@@ -39,7 +39,9 @@ test('the animation of five changes', async ({ cluster, page }, testInfo) => {
   await cluster.open('');
   await capture(2_000);
   const isOver = async () =>
-    (await cluster.result.textContent()).includes('moved') && !(await picture.locator('[data-moving=true]').count());
+    (await cluster.result.textContent()).includes('moved') &&
+    !(await cluster.role('button', 'Finish now').isVisible()) &&
+    !(await picture.locator('[data-moving=true]').count());
   const add = () => cluster.click('Add node');
   for (const change of [
     add,

@@ -23,6 +23,7 @@ test('a join with the twelve words', async ({ cluster, page }) => {
   await cluster.click('12 words');
   await cluster.click('Add node');
   await expect(cluster.result).toContainText('2 keys moved');
+  await expect(cluster.role('button', 'Finish now')).toBeHidden();
   await page.locator('[data-layer=ring-names]').getByText('guava').click({ force: true });
   await expect(cluster.role('region', 'Selected key')).toBeVisible();
   await capture(page, 'join');
