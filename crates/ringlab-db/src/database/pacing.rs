@@ -52,8 +52,10 @@ impl Pacing {
         poll.await;
     }
 
-    /// A write passes through several threads. With more busy readers than cores, each of those would
-    /// wait for the readers' time slices to end.
+    /// Returns whether a thread that has made `gets` gets should now give up its core.
+    ///
+    /// A write passes through several threads. With more busy readers than cores, each of those threads
+    /// would otherwise wait for the readers' time slices to end.
     fn must_yield_thread(&self, gets: u32) -> bool {
         gets.is_multiple_of(GETS_PER_THREAD_YIELD) && self.writes.load(Relaxed) > 0
     }
@@ -65,7 +67,7 @@ impl Drop for Writing<'_> {
     }
 }
 
-/// Adds one to [`GETS`], and returns the sum.
+/// Records a get, and returns how many this thread has made since it last began a write.
 fn count_get() -> u32 {
     GETS.set(GETS.get().wrapping_add(1));
     GETS.get()

@@ -31,7 +31,7 @@ pub(crate) struct History {
     entries: Vec<Arc<HistoryEntry>>,
     /// The spec of each entry. Keeping their rings would take far more memory.
     specs: Vec<Arc<ClusterSpec>>,
-    /// The keys that each entry has counted.
+    /// For each entry, the keys that existed when its figures were computed.
     key_sets: Vec<Arc<KeySet>>,
     /// The ring of the last entry.
     ring: Arc<Ring>,
@@ -113,12 +113,13 @@ impl History {
         Some(&self.entries[self.last_change()?])
     }
 
-    /// Returns the keys that the entry at `index` has counted.
+    /// Returns the keys that existed when the figures of the entry at `index` were computed.
     pub(crate) fn keys_at(&self, index: usize) -> &KeySet {
         &self.key_sets[index]
     }
 
-    /// Returns the keys that the last change of layout has counted.
+    /// Returns the keys that existed when the figures of the last layout change were computed, or `None` if
+    /// the history has no such change.
     pub(crate) fn keys_of_latest_change(&self) -> Option<&KeySet> {
         Some(self.keys_at(self.last_change()?))
     }

@@ -8,17 +8,20 @@ use ringlab_core::store::storage::RangeSet;
 
 use crate::engine::contents::Contents;
 
-/// The keys that existed at one time, as their difference from the preloaded ones.
+/// A snapshot of which keys exist.
+///
+/// To stay small, it stores only how they differ from the preloaded keys, which the cluster started with.
 #[derive(Debug)]
 pub(crate) struct KeySet {
-    /// The number of keys that writes had added at each token. It is negative after a delete, and never zero.
+    /// The net change in the number of keys at each token: positive if a put created a key, and negative if a
+    /// preloaded key was deleted. Tokens without a change are left out.
     added: SortedMap<Token, i64>,
-    /// The ranges whose preloaded keys had been lost.
+    /// The token ranges in which every copy of the preloaded keys had been destroyed.
     lost: RangeSet,
 }
 
 impl KeySet {
-    /// Takes O(written keys).
+    /// Takes a snapshot of the keys in `contents`. Its cost grows with the number of keys that clients have written.
     pub(super) fn of(contents: &Contents) -> Self {
         let mut added = SortedMap::<Token, i64>::new();
         contents.for_each_write(&mut |token, new, replaced| {
@@ -31,7 +34,7 @@ impl KeySet {
         Self { added, lost }
     }
 
-    /// Returns whether `key`, which is at `token`, existed.
+    /// Returns whether `key` existed when the snapshot was taken. `token` is the key's hash.
     pub(crate) fn contains(&self, key: &[u8], token: Token, preloaded: &Keyspace) -> bool {
         match self.added.get(&token) {
             Some(&count) => count > 0,
