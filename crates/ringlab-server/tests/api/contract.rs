@@ -278,7 +278,11 @@ fn accepts_input_up_to_each_limit(server: &TestServer) {
         .put(&(key + "x"), "")
         .assert_refused(414, "key_too_long");
     let announced = server.open(&head("PUT /v1/keys/a", &[], MIB + 1));
-    Response::read(announced).assert_refused(413, "too_large");
+    let message = Response::read(announced).assert_refused(413, "too_large");
+    assert!(
+        message.contains(&format!("exceeds {MIB} bytes; send less")),
+        "{message}"
+    );
 
     let chunked = "PUT /v1/keys/a HTTP/1.1\r\ntransfer-encoding: chunked\r\n\r\n";
     Response::read(server.open(&format!("{chunked}200000\r\n{}", "x".repeat(MIB + 1)))).assert(413);
