@@ -20,7 +20,7 @@ const RELEASES: [&str; 11] = [
     "b63fe00", "83ff498e", "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0",
     "0.9.0", "1.0.0",
 ];
-/// Those that have deadlines, ETags and the settings of protocol level 2.
+/// The releases that have deadlines, ETags and the settings of protocol level 2.
 const LEVEL_2_RELEASES: [&str; 10] = [
     "83ff498e", "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0",
 ];

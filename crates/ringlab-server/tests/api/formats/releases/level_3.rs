@@ -12,7 +12,7 @@ use crate::harness::{TestServer, read_files};
 const RELEASES: [&str; 9] = [
     "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0",
 ];
-/// Those that have key files, `counts` and `touch`.
+/// The releases that have key files, `counts` and `touch`.
 const SINCE_0_3_0: [&str; 8] = [
     "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0",
 ];
