@@ -20,11 +20,12 @@ const RELEASES: [&str; 11] = [
     "b63fe00", "83ff498e", "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0",
     "0.9.0", "1.0.0",
 ];
-/// The releases that have deadlines, ETags and the settings of protocol level 2.
+/// The releases whose fixtures also have what protocol level 2 added: a value with an expiry time,
+/// saved ETags, and the setting `sibling-bytes-max`.
 const LEVEL_2_RELEASES: [&str; 10] = [
     "83ff498e", "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0",
 ];
-/// The deadline of `note` in those releases.
+/// When the key `note` expires in the fixtures of [`LEVEL_2_RELEASES`], in Unix milliseconds.
 const IN_2200: u64 = 7_258_118_400_000;
 
 fn text(values: &[&str]) -> Vec<(String, Vec<u8>)> {
