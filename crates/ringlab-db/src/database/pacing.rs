@@ -1,4 +1,5 @@
-//! Keeps gets that never have to wait from holding up other tasks, and the threads of a write.
+//! Makes readers yield periodically. A get can finish without ever blocking, so a loop of gets could otherwise
+//! starve other async tasks and the threads that carry out writes.
 
 use std::cell::Cell;
 use std::future::poll_fn;
@@ -6,10 +7,10 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::task::Poll;
 use std::thread;
 
-/// How many gets a thread makes before one lets its executor run something else.
+/// The number of gets between two yields to the async executor.
 const GETS_PER_TASK_YIELD: u32 = 64;
-/// How many gets a thread makes during writes before it offers its core to other threads. A lower number
-/// gives a writer more puts, and readers fewer gets.
+/// The number of gets between two yields to the OS scheduler while a write is in progress. A lower number
+/// favours writers over readers.
 const GETS_PER_THREAD_YIELD: u32 = 128;
 
 thread_local! {
@@ -52,7 +53,8 @@ impl Pacing {
         poll.await;
     }
 
-    /// Returns whether a thread that has made `gets` gets should now give up its core.
+    /// Returns whether this thread should yield to the OS scheduler now. `gets` is the number of gets that the
+    /// thread has made since it last began a write.
     ///
     /// A write passes through several threads. With more busy readers than cores, each of those threads
     /// would otherwise wait for the readers' time slices to end.

@@ -31,7 +31,8 @@ pub(crate) struct History {
     entries: Vec<Arc<HistoryEntry>>,
     /// The spec of each entry. Keeping their rings would take far more memory.
     specs: Vec<Arc<ClusterSpec>>,
-    /// For each entry, the keys that existed when its figures were computed.
+    /// For each entry, a snapshot of which keys existed when it was recorded or last recounted. It keeps a key
+    /// that was put later from being shown as moved.
     key_sets: Vec<Arc<KeySet>>,
     /// The ring of the last entry.
     ring: Arc<Ring>,
@@ -113,18 +114,18 @@ impl History {
         Some(&self.entries[self.last_change()?])
     }
 
-    /// Returns the keys that existed when the figures of the entry at `index` were computed.
+    /// Returns the keys that existed when the history entry at `index` was recorded or last recounted.
     pub(crate) fn keys_at(&self, index: usize) -> &KeySet {
         &self.key_sets[index]
     }
 
-    /// Returns the keys that existed when the figures of the last layout change were computed, or `None` if
-    /// the history has no such change.
+    /// Returns the keys that existed when the last layout change was recorded or last recounted, or `None` if
+    /// the history contains no layout change.
     pub(crate) fn keys_of_latest_change(&self) -> Option<&KeySet> {
         Some(self.keys_at(self.last_change()?))
     }
 
-    /// Counts the last change again, with the present keys. O(points + keys).
+    /// Recounts how many keys the last layout change moves, using the keys that exist now. O(points + keys).
     pub(crate) fn recount_change(&mut self, engine: &Engine) {
         let Some(index) = self.last_change() else {
             return;

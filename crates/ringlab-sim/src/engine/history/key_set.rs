@@ -1,4 +1,4 @@
-//! Remembers which keys existed at an entry of the history, so that a key that is put later is not
+//! Remembers which keys existed when a history entry was recorded, so that a key that is put later is not
 //! shown as moved.
 
 use ringlab_core::keyspace::Keyspace;
@@ -10,13 +10,14 @@ use crate::engine::contents::Contents;
 
 /// A snapshot of which keys exist.
 ///
-/// To stay small, it stores only how they differ from the preloaded keys, which the cluster started with.
+/// The cluster starts with a known set of preloaded keys. To stay small, a snapshot stores only the changes
+/// to that set.
 #[derive(Debug)]
 pub(crate) struct KeySet {
     /// The net change in the number of keys at each token: positive if a put created a key, and negative if a
     /// preloaded key was deleted. Tokens without a change are left out.
     added: SortedMap<Token, i64>,
-    /// The token ranges in which every copy of the preloaded keys had been destroyed.
+    /// The token ranges whose preloaded keys no longer exist, because every copy of them was destroyed.
     lost: RangeSet,
 }
 

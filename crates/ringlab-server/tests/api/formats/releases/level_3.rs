@@ -13,7 +13,7 @@ const RELEASES: [&str; 9] = [
     "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0",
 ];
 /// The releases whose fixtures also have what 0.3.0 added: an index of each SSTable's keys
-/// (`*.keys`), saved key counts (`counts`), and values whose expiry time `touch` has changed.
+/// (`*.keys`), saved totals of keys and bytes (`counts`), and values whose expiry time `touch` has changed.
 const SINCE_0_3_0: [&str; 8] = [
     "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0",
 ];
