@@ -16,6 +16,8 @@ const VALKEY_PAGE: &str = include_str!("../../../../../docs/valkey.md");
 const STEP_TIME: Duration = Duration::from_secs(3);
 /// How long a restarted primary goes on calling itself one. A gateway connects again within that time.
 const TWO_PRIMARIES_TIME: Duration = Duration::from_secs(5);
+/// How long a gateway retries a request.
+const RETRY_TIME: Duration = Duration::from_secs(10);
 /// How long a lost replica stays away. It exceeds the time that a write waits for its turn.
 const ABSENCE_TIME: Duration = Duration::from_secs(7);
 
@@ -165,7 +167,12 @@ impl Deployment {
             let replicas = &self.nodes[replicas];
             wait_until("a replica is promoted", || replicas.iter().any(is_primary));
         }
-        sleep(STEP_TIME);
+        // A get that was in flight at the kill must time out before the server beside its gateway restarts
+        // empty. Otherwise every build reports a stale read, but only in the runs that have such a get.
+        sleep(match self.layout {
+            Layout::Sidecars => RETRY_TIME,
+            _ => STEP_TIME,
+        });
         self.nodes[0].restart();
         if is_manual {
             sleep(TWO_PRIMARIES_TIME);
@@ -214,10 +221,15 @@ fn valkey_proxy(layout: Layout) -> Option<String> {
     }
 }
 
+/// Starts the manual's balancer, but has it send every request to the first gateway that is ready.
+///
+/// If it spread the requests over two ready gateways, the counts would depend more on its choices than on the
+/// build. With round robin, for example, all puts can go to one gateway and all gets to the other.
 fn start_balancer(gateways: &[Server]) -> Haproxy {
     let port = |gateway: &Server| gateway.url.rsplit(':').next().unwrap().parse().unwrap();
     let ports = Vec::from_iter(gateways.iter().map(port));
-    Haproxy::start(block(OPERATIONS, "option httpchk"), &ports)
+    let documented = block(OPERATIONS, "option httpchk");
+    Haproxy::start(&format!("{documented}\n  balance first\n"), &ports)
 }
 
 fn is_primary(node: &Node) -> bool {
