@@ -12,12 +12,14 @@ use crate::docs::{OPERATIONS, block};
 use crate::support::{Server, wait_until};
 
 const VALKEY_PAGE: &str = include_str!("../../../../../docs/valkey.md");
-/// How long an operator takes for each step. It is enough for HAProxy and the gateway to notice.
+/// The pause between the steps of a failover, in which HAProxy and the gateway notice the last step.
 const STEP_TIME: Duration = Duration::from_secs(3);
-/// How long a restarted primary goes on calling itself one. A gateway connects again within that time.
+/// How long the killed primary runs as a second primary after its restart, before the test makes it a
+/// replica. This gives a gateway time to connect to it again.
 const TWO_PRIMARIES_TIME: Duration = Duration::from_secs(5);
-/// How long a gateway retries a request.
-const RETRY_TIME: Duration = Duration::from_secs(10);
+/// How long a gateway keeps retrying a request to an unreachable Valkey server before it fails the
+/// request. Must be at least `DEADLINE` in `ringlab-db`'s `valkey/routing.rs`.
+const REQUEST_DEADLINE: Duration = Duration::from_secs(10);
 /// How long a lost replica stays away. It exceeds the time that a write waits for its turn.
 const ABSENCE_TIME: Duration = Duration::from_secs(7);
 
@@ -25,13 +27,13 @@ const ABSENCE_TIME: Duration = Duration::from_secs(7);
 pub(super) enum Layout {
     /// A gateway to a fixed server, which has a replica and an append-only file.
     OneServer,
-    /// A gateway beside a primary and another beside its replica, behind the manual's balancer.
+    /// A gateway beside a primary and another beside its replica, behind an HTTP load balancer.
     Sidecars,
     /// A gateway behind an HAProxy that leads to every server that says `role:master`.
     Proxy,
     /// The same with two replicas, and Sentinel in place of the operator.
     Sentinel,
-    /// Sentinel with the manual's HAProxy.
+    /// Sentinel with the HAProxy configuration in `docs/valkey.md`.
     DocumentedSentinel,
     /// A gateway to three primaries with a replica each.
     Cluster,
@@ -167,10 +169,10 @@ impl Deployment {
             let replicas = &self.nodes[replicas];
             wait_until("a replica is promoted", || replicas.iter().any(is_primary));
         }
-        // A get that was in flight at the kill must time out before the server beside its gateway restarts
-        // empty. Otherwise every build reports a stale read, but only in the runs that have such a get.
+        // A sidecar gateway keeps retrying a get that was in flight when its server was killed. Wait until
+        // that get has failed. Otherwise the server, which restarts empty, answers it with a stale result.
         sleep(match self.layout {
-            Layout::Sidecars => RETRY_TIME,
+            Layout::Sidecars => REQUEST_DEADLINE,
             _ => STEP_TIME,
         });
         self.nodes[0].restart();
@@ -221,10 +223,11 @@ fn valkey_proxy(layout: Layout) -> Option<String> {
     }
 }
 
-/// Starts the manual's balancer, but has it send every request to the first gateway that is ready.
+/// Starts HAProxy in front of `gateways`, with the configuration in `docs/operations.md` plus
+/// `balance first`. All requests then go to the first gateway that passes its health check.
 ///
-/// If it spread the requests over two ready gateways, the counts would depend more on its choices than on the
-/// build. With round robin, for example, all puts can go to one gateway and all gets to the other.
+/// The test compares how many requests fail in each release. With HAProxy's default, round robin, that
+/// number depends on chance: the clients alternate puts and gets, so one gateway can receive all the puts.
 fn start_balancer(gateways: &[Server]) -> Haproxy {
     let port = |gateway: &Server| gateway.url.rsplit(':').next().unwrap().parse().unwrap();
     let ports = Vec::from_iter(gateways.iter().map(port));
