@@ -42,3 +42,43 @@ for (const one of cases) {
     },
   );
 }
+
+const SMALL_WINDOWS = [
+  { width: 640, height: 300 },
+  { width: 683, height: 325 },
+  { width: 720, height: 450 },
+  { width: 390, height: 664 },
+];
+
+for (const keys of ['words', 5_000]) {
+  test(
+    `a row of cards covers no count or name in a small ring with the keys "${keys}"`,
+    { tag: '@long' },
+    async ({ cluster, page }) => {
+      for (const [nodes, N] of [
+        [2, 2],
+        [3, 3],
+        [5, 5],
+        [8, 7],
+      ]) {
+        const settings = { N, R: N, W: N };
+        await page.setViewportSize(WINDOWS[1]);
+        await cluster.open({
+          nodes,
+          keys,
+          settings,
+          virtualNodes: 1,
+          seconds: 6,
+          actions: ACTIONS,
+          view: 'cluster?simple',
+        });
+        await cluster.click('Skip to the result');
+        await expect(page.locator('#app [data-card]', { hasText: '2 siblings' })).toHaveCount(N);
+        for (const viewport of SMALL_WINDOWS) {
+          await page.setViewportSize(viewport);
+          await expectLegible(page, `${N} copies on ${nodes} nodes`);
+        }
+      }
+    },
+  );
+}

@@ -5,8 +5,8 @@ mod fit;
 use ringlab_core::ring::NodeId;
 use yew::{Html, classes, html};
 
+pub(super) use self::fit::{Needs, height_of};
 use self::fit::{Room, detail_size};
-pub(super) use self::fit::{height_of, lines_needed};
 use super::columns::node_style;
 use super::layout::Layout;
 use super::scene::{Node, Scene};
@@ -53,7 +53,7 @@ pub(crate) fn draw(scene: &Scene, layout: &Layout, nodes: &[NodeCards]) -> Optio
     let is_large = scene.has_large_cards && !is_in_row;
     let is_shown = |cards: &&NodeCards| !is_in_row || !cards.cards.is_empty();
     let shown = nodes.iter().filter(is_shown);
-    let row_width = columns.pitch * columns.xs.len() as f64;
+    let row_width = columns.row_width;
     let count = shown.clone().count() as f64;
     let pitch = if is_in_row {
         (row_width / count).clamp(PITCH_MIN, ROW_PITCH_MAX)

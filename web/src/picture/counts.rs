@@ -2,7 +2,7 @@
 
 use yew::{Html, html};
 
-use super::layout::{CARD_HEIGHT, Columns};
+use super::layout::Columns;
 use super::scene::{Keys, Scene};
 use crate::charts::geometry::px;
 use crate::charts::labels::{label, shorten};
@@ -91,7 +91,7 @@ fn texts(
 
 pub(super) fn draw(scene: &Scene, columns: &Columns) -> Html {
     let floor = columns.baseline - columns.height - 6.0;
-    let is_covered = scene.followed.is_some() && columns.baseline - floor < CARD_HEIGHT;
+    let is_covered = columns.baseline - floor < columns.cards_height_min;
     let places = scene.nodes.iter().zip(&columns.xs).filter(|_| !is_covered);
     let labels = places.filter_map(|(node, &x)| {
         let (size, angle) = match columns.counts {
@@ -112,7 +112,7 @@ pub(super) fn draw(scene: &Scene, columns: &Columns) -> Html {
     });
     let subject = scene
         .subject()
-        .filter(|_| columns.counts == Counts::Subject)
+        .filter(|_| columns.counts == Counts::Subject && !is_covered)
         .map(|node| {
             let [_, gained] = texts(node.keys);
             let gained = if gained.is_empty() {

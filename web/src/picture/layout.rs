@@ -6,7 +6,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::sorted;
 
-use super::cards;
+use super::cards::{self, Needs};
 use super::counts::Counts;
 use super::names::{self, Label};
 use super::remainders;
@@ -39,7 +39,9 @@ const CUT_WIDTH: f64 = 22.0;
 const BADGE_STRIP: f64 = 40.0;
 
 /// The height of a card with one version. Cards stand on the baseline.
-pub(super) const CARD_HEIGHT: f64 = 40.0;
+const CARD_HEIGHT: f64 = 40.0;
+/// The gap between rows of cards, as in `cards.css`.
+const CARD_GAP: f64 = 2.0;
 /// How far inside the band the dots of named keys are, which keeps them clear of the markers.
 const NAMED_DEPTH: u8 = 60;
 /// The least width and height of a key's name in a column, a comfortable height, and the greatest.
@@ -111,6 +113,12 @@ pub(crate) struct Columns {
     pub has_headroom: bool,
     /// The height that a card can have without covering a name or a count.
     pub card_room: f64,
+    /// The width of a row of cards. Cards that do not fit in it wrap into further rows.
+    pub row_width: f64,
+    /// The height below which the rows of cards cannot shrink. Zero if no key is followed.
+    pub cards_height_min: f64,
+    /// The area of the cards, if they can reach beyond the columns. Labels stay out of it.
+    pub cards_area: Option<names::Area>,
     /// The bottom of the first row.
     floor: f64,
     /// The middle of the gap that partitioned nodes are behind.
@@ -124,8 +132,8 @@ pub(crate) struct Columns {
 }
 
 impl Columns {
-    /// Fits columns of up to `tallest` copies into a circle, above cards of up to `card_lines` lines.
-    fn new(scene: &Scene, centre: Point, radius: f64, tallest: usize, card_lines: usize) -> Self {
+    /// Fits columns of up to `tallest` copies into a circle, with room for the cards.
+    fn new(scene: &Scene, centre: Point, radius: f64, tallest: usize, needs: Needs) -> Self {
         let (nodes, far) = (scene.nodes.len(), scene.count(Presence::Partitioned));
         let gap = if far > 0 { CUT_WIDTH } else { 0.0 };
         let widest = if scene.has_large_cards { 0.58 } else { 0.42 };
@@ -160,10 +168,25 @@ impl Columns {
         let counts = Counts::fitting(scene, pitch, radius);
         let baseline = centre.1 + radius * drop;
         let height = radius * (drop + rise) - counts.height(radius);
+        let (row_width, is_in_row) = (radius * span, pitch < cards::PITCH_MIN);
+        let rows = if is_in_row {
+            let per_row = (row_width / cards::PITCH_MIN) as usize;
+            needs.count.div_ceil(per_row.max(1)).max(1) as f64
+        } else {
+            1.0
+        };
+        let gaps = CARD_GAP * (rows - 1.0);
+        let height_of = |lines| rows * cards::height_of(lines, is_in_row).max(CARD_HEIGHT) + gaps;
+        let cards_height_min = height_of(needs.lines_min) * f64::from(scene.followed.is_some());
+        let cards_height = height_of(needs.lines).min(height).max(CARD_HEIGHT);
+        let reaches_beyond = rows > 1.0 || (is_in_row && pitch >= radius * widest);
+        let cards_area = (reaches_beyond && scene.followed.is_some()).then(|| {
+            let height = cards_height.max(cards_height_min);
+            names::Area::new((centre.0, baseline - height / 2.0), (row_width, height))
+        });
         // A card may cover dots, but not names.
         let lift = if scene.has_names() && scene.followed.is_some() {
-            let needed = cards::height_of(card_lines, pitch < cards::PITCH_MIN);
-            needed.min(height).max(CARD_HEIGHT)
+            cards_height
         } else {
             0.0
         };
@@ -201,7 +224,8 @@ impl Columns {
             dots / across as f64 * spacing.1
         };
         let has_headroom = pitch >= NAME_SIZE_MIN.0
-            && tallest.div_ceil(across) as f64 * spacing.1 < room - HEADROOM + 1.0;
+            && tallest.div_ceil(across) as f64 * spacing.1 < room - HEADROOM + 1.0
+            && cards_height_min <= height - HEADROOM;
         let card_room = if scene.has_large_cards {
             height
         } else if named.is_some() {
@@ -217,7 +241,10 @@ impl Columns {
             has_names: named.is_some(),
             names: named.map_or_else(Vec::new, |_| names::for_tiles(scene, spacing)),
             has_headroom,
-            card_room: card_room.max(CARD_HEIGHT),
+            card_room: ((card_room - gaps) / rows).max(CARD_HEIGHT),
+            row_width,
+            cards_height_min,
+            cards_area,
             floor: baseline - lift,
             height,
             counts,
@@ -311,20 +338,20 @@ fn frame(size: Point, has_actors: bool) -> (Point, f64, Option<[Point; 3]>) {
 impl Layout {
     #[cfg(test)]
     pub(crate) fn new(scene: &Scene, size: Point) -> Self {
-        Self::with_cards(scene, size, 0)
+        Self::with_cards(scene, size, Needs::default())
     }
 
-    /// Leaves room in the columns for cards of this many lines.
-    pub(super) fn with_cards(scene: &Scene, size: Point, card_lines: usize) -> Self {
-        Self::build(scene, size, size, card_lines)
+    /// Leaves room in the columns for the cards.
+    pub(super) fn with_cards(scene: &Scene, size: Point, needs: Needs) -> Self {
+        Self::build(scene, size, size, needs)
     }
 
     /// Lays the scene out in the middle of an area of `size`, as large as it would be in one of `ring_size`.
     pub(super) fn with_scale_of(scene: &Scene, size: Point, ring_size: Point) -> Self {
-        Self::build(scene, size, ring_size, 0)
+        Self::build(scene, size, ring_size, Needs::default())
     }
 
-    fn build(scene: &Scene, size: Point, ring_size: Point, card_lines: usize) -> Self {
+    fn build(scene: &Scene, size: Point, ring_size: Point, needs: Needs) -> Self {
         let has_actors = scene.has_actors && scene.named_keys().is_none();
         let ((x, y), outer, actors) = frame(ring_size, has_actors);
         let mut centre = (
@@ -359,13 +386,13 @@ impl Layout {
         if scene.named_keys().is_some() {
             layout.levels.1 = outer * 0.88;
         } else if !scene.nodes.is_empty() {
-            layout.place_dots(scene, card_lines);
+            layout.place_dots(scene, needs);
             layout.labels = names::place(scene, &layout);
         }
         layout
     }
 
-    fn place_dots(&mut self, scene: &Scene, card_lines: usize) {
+    fn place_dots(&mut self, scene: &Scene, needs: Needs) {
         let slots = stack(scene);
         // Beside a ring, modulo keeps the ring's scale.
         let radius = if scene.has_large_cards {
@@ -380,7 +407,7 @@ impl Layout {
             self.projection.centre,
             radius,
             tallest(&slots),
-            card_lines,
+            needs,
         );
         let point = |(index, slot): (usize, usize)| {
             if scene.is_crowded() {

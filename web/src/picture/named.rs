@@ -20,6 +20,7 @@ pub(super) fn draw(scene: &Scene, layout: &Layout) -> Option<Html> {
     // On a small ring, a name would cover the cards. Their title has it.
     let has_room = layout.is_large() || !scene.has_large_cards;
     let mut taken = Vec::from_iter(layout.labels.iter().map(|label| label.area));
+    taken.extend(layout.columns.as_ref().and_then(|it| it.cards_area));
     let on_ring = pinned
         .into_iter()
         .chain(others)

@@ -274,6 +274,7 @@ fn obstacles(scene: &Scene, layout: &Layout) -> Vec<Area> {
                 .iter()
                 .map(|&x| Area::new((x, top.midpoint(bottom)), (columns.pitch, bottom - top))),
         );
+        areas.extend(columns.cards_area);
         // A status is in one of two rows, and can be wider than its column.
         let statuses = scene.nodes.iter().zip(&columns.xs);
         areas.extend(statuses.filter_map(|(node, &x)| {

@@ -98,10 +98,10 @@ pub(crate) fn Stage(props: &Props) -> Html {
     let (node, canvas) = (use_node_ref(), use_node_ref());
     let size = use_visible_size(&node);
     let hover: Hover = use_state_eq(|| None);
-    let card_lines = cards::lines_needed(&props.cards);
+    let needs = cards::Needs::of(&props.cards);
     let layout = use_memo(
-        (props.scene.clone(), size, card_lines),
-        |(scene, size, card_lines)| Layout::with_cards(scene, *size, *card_lines),
+        (props.scene.clone(), size, needs),
+        |(scene, size, needs)| Layout::with_cards(scene, *size, *needs),
     );
     let mut scene = props.scene.clone();
     // Flights would cost every frame as much as if they could be seen.

@@ -29,17 +29,35 @@ pub(super) struct Room {
     pub has_footer: bool,
 }
 
-/// Returns the lines that the fullest card needs, if every value takes one and its label another.
-pub(crate) fn lines_needed(nodes: &[NodeCards]) -> usize {
-    let lines = nodes.iter().map(|node| {
-        let cards = node.cards.iter();
-        // A hint's note takes two lines.
-        cards
-            .map(|card| 2 * card.versions.len() + 1 + usize::from(card.state == CardState::Hint))
-            .sum()
-    });
-    // Room for one version keeps the names above still while a put arrives.
-    lines.max().unwrap_or(0).clamp(3, LINES_MAX)
+/// The space that the cards need from the layout.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(crate) struct Needs {
+    /// The number of nodes that have a card.
+    pub count: usize,
+    /// The lines of the fullest card, if every value takes one and its label another.
+    pub lines: usize,
+    /// The most lines that a card keeps when it lacks room: one for its values, and one for each word of its note.
+    pub lines_min: usize,
+}
+
+impl Needs {
+    pub(crate) fn of(nodes: &[NodeCards]) -> Self {
+        let mut needs = Self::default();
+        for node in nodes {
+            let (mut lines, mut lines_min) = (0, 0);
+            for card in &node.cards {
+                // A hint's note takes two lines.
+                lines += 2 * card.versions.len() + 1 + usize::from(card.state == CardState::Hint);
+                lines_min += card.versions.len().min(1) + card.note.split_whitespace().count();
+            }
+            needs.count += usize::from(!node.cards.is_empty());
+            needs.lines = needs.lines.max(lines);
+            needs.lines_min = needs.lines_min.max(lines_min);
+        }
+        // Room for one version keeps the names above still while a put arrives.
+        needs.lines = needs.lines.clamp(3, LINES_MAX);
+        needs
+    }
 }
 
 /// Returns the height of a card with this many lines of the smallest text.
