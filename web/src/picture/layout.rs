@@ -115,9 +115,11 @@ pub(crate) struct Columns {
     pub card_room: f64,
     /// The width of a row of cards. Cards that do not fit in it wrap into further rows.
     pub row_width: f64,
-    /// The height below which the rows of cards cannot shrink. Zero if no key is followed.
+    /// The minimum total height of all rows of cards, in pixels. Zero unless the picture shows the copies
+    /// of one key (`Scene::followed`).
     pub cards_height_min: f64,
-    /// The area of the cards, if they can reach beyond the columns. Labels stay out of it.
+    /// The rectangle around the cards, which key names on the ring must not overlap. `None` if the cards
+    /// stay within the columns.
     pub cards_area: Option<names::Area>,
     /// The bottom of the first row.
     floor: f64,
@@ -132,7 +134,8 @@ pub(crate) struct Columns {
 }
 
 impl Columns {
-    /// Fits columns of up to `tallest` copies into a circle, with room for the cards.
+    /// Lays out one column per node inside the ring, and reserves space for the cards. `tallest` is the
+    /// number of key copies in the fullest column.
     fn new(scene: &Scene, centre: Point, radius: f64, tallest: usize, needs: Needs) -> Self {
         let (nodes, far) = (scene.nodes.len(), scene.count(Presence::Partitioned));
         let gap = if far > 0 { CUT_WIDTH } else { 0.0 };
@@ -341,7 +344,7 @@ impl Layout {
         Self::with_cards(scene, size, Needs::default())
     }
 
-    /// Leaves room in the columns for the cards.
+    /// Lays the scene out in an area of `size`, and reserves space for the cards that show a key's copies.
     pub(super) fn with_cards(scene: &Scene, size: Point, needs: Needs) -> Self {
         Self::build(scene, size, size, needs)
     }

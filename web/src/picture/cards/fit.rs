@@ -29,14 +29,16 @@ pub(super) struct Room {
     pub has_footer: bool,
 }
 
-/// The space that the cards need from the layout.
+/// How much space the layout must reserve for the cards. A card shows one node's copy of a key.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) struct Needs {
     /// The number of nodes that have a card.
     pub count: usize,
-    /// The lines of the fullest card, if every value takes one and its label another.
+    /// The preferred height of the tallest card, in lines of text. Each value takes two lines: one for
+    /// itself and one for its version or writer.
     pub lines: usize,
-    /// The most lines that a card keeps when it lacks room: one for its values, and one for each word of its note.
+    /// The height of the tallest card after shrinking, in lines of text. It allows one line for the values,
+    /// and one for each word of the note, such as "2 siblings", because a narrow card may wrap at every word.
     pub lines_min: usize,
 }
 
