@@ -117,7 +117,7 @@ fn measure(deployment: &mut Deployment, fault: Fault) -> Counts {
     let load = Load::start(&deployment.url(), deployment.writers(fault));
     thread::sleep(WARM_UP);
     let began = Instant::now();
-    deployment.inject(fault);
+    deployment.inject(fault, &load);
     thread::sleep(RECOVERY_TIME_MIN.max(FAULT_TIME_MIN.saturating_sub(began.elapsed())));
     load.finish(|| deployment.stored_keys())
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use ringlab_testkit::{Cluster, Haproxy, Node};
 
-use super::load::Writers;
+use super::load::{Load, Writers};
 use crate::docs::{OPERATIONS, block};
 use crate::support::{Server, wait_until};
 
@@ -110,10 +110,10 @@ impl Deployment {
     }
 
     /// Causes `fault`, and returns once every server is back as a primary or as a replica in sync.
-    pub(super) fn inject(&mut self, fault: Fault) {
+    pub(super) fn inject(&mut self, fault: Fault, load: &Load) {
         match fault {
             Fault::PlannedFailover => self.fail_over(),
-            Fault::KilledPrimary => self.kill_primary(),
+            Fault::KilledPrimary => self.kill_primary(load),
             Fault::LostReplica => {
                 self.nodes[1].signal("KILL");
                 sleep(ABSENCE_TIME);
@@ -158,7 +158,7 @@ impl Deployment {
         }
     }
 
-    fn kill_primary(&mut self) {
+    fn kill_primary(&mut self, load: &Load) {
         let is_manual = matches!(self.layout, Layout::Sidecars | Layout::Proxy);
         self.nodes[0].signal("KILL");
         if is_manual {
@@ -169,17 +169,34 @@ impl Deployment {
             let replicas = &self.nodes[replicas];
             wait_until("a replica is promoted", || replicas.iter().any(is_primary));
         }
-        // A sidecar gateway keeps retrying a get that was in flight when its server was killed. Wait until
-        // that get has failed. Otherwise the server, which restarts empty, answers it with a stale result.
-        sleep(match self.layout {
-            Layout::Sidecars => REQUEST_DEADLINE,
-            _ => STEP_TIME,
-        });
-        self.nodes[0].restart();
+        if self.layout == Layout::Sidecars {
+            self.restart_behind_balancer(load);
+        } else {
+            sleep(STEP_TIME);
+            self.nodes[0].restart();
+        }
         if is_manual {
             sleep(TWO_PRIMARIES_TIME);
             self.nodes[0].follow(&self.nodes[1]);
         }
+    }
+
+    /// Restarts the killed primary, and returns once the load balancer uses its gateway again.
+    fn restart_behind_balancer(&mut self, load: &Load) {
+        // The gateway keeps retrying a get that was in flight when its server was killed. Wait until that
+        // get has failed. Otherwise the server, which restarts empty, answers it with a stale result.
+        sleep(REQUEST_DEADLINE);
+        let (balancer, port) = (self.haproxy.as_ref().unwrap(), port_of(&self.gateways[0]));
+        let earlier_returns = balancer.returns_of(port);
+        // The gateway checks its server once a second, and the balancer checks the gateway as often. So the
+        // gateway returns after a random delay of up to two seconds. The clients pause for that time, which
+        // would otherwise decide how many writes each of the two gateways receives.
+        load.pause_during(|| {
+            self.nodes[0].restart();
+            wait_until("the balancer uses the first gateway again", || {
+                balancer.returns_of(port) > earlier_returns
+            });
+        });
     }
 }
 
@@ -229,10 +246,13 @@ fn valkey_proxy(layout: Layout) -> Option<String> {
 /// The test compares how many requests fail in each release. With HAProxy's default, round robin, that
 /// number depends on chance: the clients alternate puts and gets, so one gateway can receive all the puts.
 fn start_balancer(gateways: &[Server]) -> Haproxy {
-    let port = |gateway: &Server| gateway.url.rsplit(':').next().unwrap().parse().unwrap();
-    let ports = Vec::from_iter(gateways.iter().map(port));
+    let ports = Vec::from_iter(gateways.iter().map(port_of));
     let documented = block(OPERATIONS, "option httpchk");
     Haproxy::start(&format!("{documented}\n  balance first\n"), &ports)
+}
+
+fn port_of(gateway: &Server) -> u16 {
+    gateway.url.rsplit(':').next().unwrap().parse().unwrap()
 }
 
 fn is_primary(node: &Node) -> bool {

@@ -5,12 +5,13 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::thread::{self, JoinHandle};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use super::results::Counts;
 use crate::support::{Http, wait_until};
 
-const PAUSE: Duration = Duration::from_millis(500);
+/// The time from the start of one round of a client to the start of its next.
+const PERIOD: Duration = Duration::from_millis(500);
 
 /// How many clients write to the shard that has the fault, and to another one.
 #[derive(Clone, Copy)]
@@ -20,8 +21,16 @@ pub(super) struct Writers {
 }
 
 pub(super) struct Load {
-    is_over: Arc<AtomicBool>,
+    flags: Arc<Flags>,
     clients: Vec<JoinHandle<Vec<Round>>>,
+}
+
+/// The state that the clients' threads share with the test.
+#[derive(Default)]
+struct Flags {
+    has_written: AtomicBool,
+    is_paused: AtomicBool,
+    is_over: AtomicBool,
 }
 
 /// One put, and the get that follows if it succeeds. A status is `None` if the connection failed.
@@ -35,33 +44,41 @@ struct Round {
 impl Load {
     /// Starts the clients, and returns once a put has succeeded.
     pub(super) fn start(url: &str, writers: Writers) -> Self {
-        let (is_over, has_written) = <(Arc<AtomicBool>, Arc<AtomicBool>)>::default();
+        let flags = Arc::<Flags>::default();
         let count = writers.affected + writers.elsewhere;
         let spawn = |client: u32| {
-            let (http, is_over, has_written) =
-                (Http::new(url), is_over.clone(), has_written.clone());
+            let (http, flags) = (Http::new(url), flags.clone());
             thread::spawn(move || {
-                thread::sleep(PAUSE * client / count);
-                let mut rounds = Vec::new();
-                while !is_over.load(Relaxed) {
-                    let name = format!("{client}-{}", rounds.len());
-                    let round = Round::run(&http, &name, client < writers.affected);
-                    has_written.fetch_or(round.put == Some(204), Relaxed);
-                    rounds.push(round);
-                    thread::sleep(PAUSE);
+                thread::sleep(PERIOD * client / count);
+                let (started, mut rounds) = (Instant::now(), Vec::new());
+                while !flags.is_over.load(Relaxed) {
+                    if !flags.is_paused.load(Relaxed) {
+                        let name = format!("{client}-{}", rounds.len());
+                        let round = Round::run(&http, &name, client < writers.affected);
+                        flags.has_written.fetch_or(round.put == Some(204), Relaxed);
+                        rounds.push(round);
+                    }
+                    sleep_until_next_period(started);
                 }
                 rounds
             })
         };
         let clients = (0..count).map(spawn).collect();
-        let load = Self { is_over, clients };
-        wait_until("a put succeeds", || has_written.load(Relaxed));
+        let load = Self { flags, clients };
+        wait_until("a put succeeds", || load.flags.has_written.load(Relaxed));
         load
+    }
+
+    /// Runs `action`, during which the clients start no new round.
+    pub(super) fn pause_during(&self, action: impl FnOnce()) {
+        self.flags.is_paused.store(true, Relaxed);
+        action();
+        self.flags.is_paused.store(false, Relaxed);
     }
 
     /// Stops the clients, and then compares what they were told with the `stored_keys`.
     pub(super) fn finish(mut self, stored_keys: impl FnOnce() -> BTreeSet<String>) -> Counts {
-        self.is_over.store(true, Relaxed);
+        self.flags.is_over.store(true, Relaxed);
         let clients = self.clients.drain(..);
         let rounds = Vec::from_iter(clients.flat_map(|client| client.join().unwrap()));
         let (stored, mut counts) = (stored_keys(), Counts::default());
@@ -82,7 +99,7 @@ impl Load {
 
 impl Drop for Load {
     fn drop(&mut self) {
-        self.is_over.store(true, Relaxed);
+        self.flags.is_over.store(true, Relaxed);
     }
 }
 
@@ -100,4 +117,11 @@ impl Round {
             get: get.flatten(),
         }
     }
+}
+
+/// Keeps a client to a fixed schedule. With a fixed pause between rounds, a build that answers sooner would
+/// receive more writes during a fault, and so fail or lose more of them.
+fn sleep_until_next_period(started: Instant) {
+    let periods = started.elapsed().div_duration_f64(PERIOD).ceil();
+    thread::sleep(PERIOD.mul_f64(periods).saturating_sub(started.elapsed()));
 }
