@@ -114,11 +114,7 @@ impl Deployment {
         match fault {
             Fault::PlannedFailover => self.fail_over(),
             Fault::KilledPrimary => self.kill_primary(load),
-            Fault::LostReplica => {
-                self.nodes[1].signal("KILL");
-                sleep(ABSENCE_TIME);
-                self.nodes[1].restart();
-            }
+            Fault::LostReplica => self.lose_replica(),
         }
         let shards = if self.layout == Layout::Cluster { 3 } else { 1 };
         wait_until("the replicas are in sync", || {
@@ -197,6 +193,25 @@ impl Deployment {
                 balancer.returns_of(port) > earlier_returns
             });
         });
+    }
+
+    fn lose_replica(&mut self) {
+        // In a cluster, more clients write than can wait for copies at once. How many of them fail depends
+        // on how soon the gateway notices the loss. So every run gets the worst case, a whole second.
+        if self.layout == Layout::Cluster {
+            self.wait_for_topology_refresh();
+        }
+        self.nodes[1].signal("KILL");
+        sleep(ABSENCE_TIME);
+        self.nodes[1].restart();
+    }
+
+    /// Returns just after the gateway has refreshed its view of the cluster, which it does once a second.
+    fn wait_for_topology_refresh(&self) {
+        // Each refresh ends with a read of a missing key on every primary. No client uses this primary.
+        let misses = || self.nodes[3].info("keyspace_misses");
+        let before = misses();
+        wait_until("the gateway refreshes its topology", || misses() != before);
     }
 }
 
