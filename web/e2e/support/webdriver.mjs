@@ -27,6 +27,12 @@ const FIREFOX_PREFERENCES = {
  */
 const WEBKIT_OPTIONS = ['JSC_useBBQJIT=0', 'JSC_useOMGJIT=0'];
 
+/**
+ * Makes Mesa's software renderer, llvmpipe, draw on the calling thread. In Mesa 22.3, WebKit's compositor thread can read
+ * a frame's list of textures while a drawing thread frees it, which crashes the page.
+ */
+const MESA_OPTIONS = ['LP_NUM_THREADS=0'];
+
 /** Each starts its programs with `listen`, and returns the driver's port and the session's capabilities. */
 export const BROWSERS = {
   async Firefox(listen) {
@@ -42,7 +48,7 @@ export const BROWSERS = {
   },
   async WebKit(listen) {
     const target = await listen((port) => [
-      ...['env', ...WEBKIT_OPTIONS, `WEBKIT_INSPECTOR_SERVER=127.0.0.1:${port}`],
+      ...['env', ...WEBKIT_OPTIONS, ...MESA_OPTIONS, `WEBKIT_INSPECTOR_SERVER=127.0.0.1:${port}`],
       ...['dbus-run-session', process.env.MINIBROWSER, '--automation'],
     ]);
     const port = await listen((port) => [
