@@ -196,8 +196,9 @@ impl Deployment {
     }
 
     fn lose_replica(&mut self) {
-        // In a cluster, more clients write than can wait for copies at once. How many of them fail depends
-        // on how soon the gateway notices the loss. So every run gets the worst case, a whole second.
+        // With w=2, the cluster test has 40 writers, but a gateway lets only 32 writes wait for a primary's
+        // replicas. How many of the other 8 fail depends on how soon the gateway notices that the replica
+        // is gone. Killing it just after a topology refresh makes that delay about a second in every run.
         if self.layout == Layout::Cluster {
             self.wait_for_topology_refresh();
         }
@@ -208,7 +209,8 @@ impl Deployment {
 
     /// Returns just after the gateway has refreshed its view of the cluster, which it does once a second.
     fn wait_for_topology_refresh(&self) {
-        // Each refresh ends with a read of a missing key on every primary. No client uses this primary.
+        // Each refresh ends with a read of a missing key on every primary. Node 3 is a primary that no
+        // client uses, so only a refresh increases its count of misses.
         let misses = || self.nodes[3].info("keyspace_misses");
         let before = misses();
         wait_until("the gateway refreshes its topology", || misses() != before);

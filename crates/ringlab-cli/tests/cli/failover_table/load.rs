@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use super::results::Counts;
 use crate::support::{Http, wait_until};
 
-/// The time from the start of one round of a client to the start of its next.
+/// How often each client puts a new key and reads it back.
 const PERIOD: Duration = Duration::from_millis(500);
 
 /// How many clients write to the shard that has the fault, and to another one.
@@ -69,7 +69,7 @@ impl Load {
         load
     }
 
-    /// Runs `action`, during which the clients start no new round.
+    /// Pauses the clients while `action` runs. A put that has already begun still finishes, as does its get.
     pub(super) fn pause_during(&self, action: impl FnOnce()) {
         self.flags.is_paused.store(true, Relaxed);
         action();
@@ -119,8 +119,9 @@ impl Round {
     }
 }
 
-/// Keeps a client to a fixed schedule. With a fixed pause between rounds, a build that answers sooner would
-/// receive more writes during a fault, and so fail or lose more of them.
+/// Sleeps until the next multiple of `PERIOD` after `started`, so that every build receives puts at the same
+/// rate. If clients slept for a fixed time instead, a faster build would receive more puts during a fault,
+/// and so fail or lose more of them.
 fn sleep_until_next_period(started: Instant) {
     let periods = started.elapsed().div_duration_f64(PERIOD).ceil();
     thread::sleep(PERIOD.mul_f64(periods).saturating_sub(started.elapsed()));
