@@ -29,6 +29,7 @@ export function application(folder) {
     });
   order(test);
   restores(test, inOneTab);
+  quotaChecks(inOneTab);
   readsDuringRestores(test);
   logouts(test);
   startUp(inOneTab);
@@ -165,25 +166,6 @@ function restores(test, inOneTab) {
     assert.deepEqual(seen, ['old | old', 'ok', 'disk_full', 'large,small | old', 'small | small']);
   });
 
-  inOneTab('a restore that cannot fit is refused before it is written, and one that can is not', async (tab) => {
-    const seen = await onDisk(tab.url()).visit(async () => {
-      const db = await Store.connect('shop', { timeout: 120_000 });
-      const restore = async (length, value) => {
-        const source = new Store();
-        for (let id = 0; id < length; id += 1) source.put(`photo/${id}`, value());
-        const result = await outcome(db.import(source.export(), { replace: true }));
-        return result.replace(/:.*delete keys first\. It had no effect\.$/, ' at once');
-      };
-      const [random, plain] = [() => noise(20_000), () => new Uint8Array(200_000)];
-      const seen = [await restore(150, random), (await navigator.storage.estimate()).usage < 100_000];
-      seen.push(await restore(20, plain), await restore(30, random));
-      // This is how other browsers describe their quota.
-      navigator.storage.estimate = async () => ({ quota: 200_000, usage: 190_000 });
-      return [...seen, await restore(30, random), await restore(2, plain)];
-    }, 2_000_000);
-    assert.deepEqual(seen, ['disk_full at once', true, 'ok', 'ok', 'disk_full at once', 'ok']);
-  });
-
   inOneTab("Store.open refuses a direct write during a client's import, and closes after it", async (tab) => {
     const [refusal, ...seen] = await tab.evaluate(async () => {
       const store = await Store.open('shop');
@@ -198,6 +180,79 @@ function restores(test, inOneTab) {
     });
     assert.match(refusal, /^unavailable: .*importing/);
     assert.deepEqual(seen, ['later', { keys: 1 }, ['saved', 'kept']]);
+  });
+}
+
+function quotaChecks(inOneTab) {
+  /** Runs a script with a quota of 2 MB. In it, `restore` imports 27 kB for each `random` value, and 12 kB for each `plain` one. */
+  const withQuota = (tab, script) => onDisk(tab.url()).visit(`(${prepare})().then(${script})`, 2_000_000);
+  async function prepare() {
+    const db = await Store.connect('shop', { timeout: 120_000 });
+    const restore = async (length, value) => {
+      const source = new Store();
+      for (let id = 0; id < length; id += 1) source.put(`photo/${id}`, value());
+      const result = await outcome(db.import(source.export(), { replace: true }));
+      return result.replace(/:.*delete keys first\. It had no effect\.$/, ' at once');
+    };
+    return { restore, random: () => noise(20_000), plain: () => new Uint8Array(200_000) };
+  }
+
+  inOneTab('a restore that cannot fit is refused before it is written, and one that can is not', async (tab) => {
+    const seen = await withQuota(tab, async ({ restore, random, plain }) => [
+      await restore(150, random),
+      (await navigator.storage.estimate()).usage < 100_000,
+      await restore(20, plain),
+      await restore(30, random),
+      await navigator.storageBuckets.keys(),
+    ]);
+    assert.deepEqual(seen, ['disk_full at once', true, 'ok', 'ok', []]);
+  });
+
+  inOneTab('the quota check uses the estimate in browsers other than Chromium', async (tab) => {
+    const seen = await withQuota(tab, async ({ restore, random, plain }) => {
+      navigator.storage.estimate = async () => ({ quota: 200_000, usage: 190_000 });
+      return [await restore(30, random), await restore(2, plain)];
+    });
+    assert.deepEqual(seen, ['disk_full at once', 'ok']);
+  });
+
+  inOneTab("the quota check does not make another store's writes fail", async (tab) => {
+    const seen = await withQuota(tab, async ({ restore, random }) => {
+      const [other, puts, restores] = [await Store.connect('other', { timeout: 120_000 }), new Set(), []];
+      const lengths = [80, 80, 80, 80, 80, 20];
+      const writing = (async () => {
+        while (restores.length < lengths.length) puts.add(await outcome(other.put('a', 'x')));
+      })();
+      for (const length of lengths) restores.push(await restore(length, random));
+      await writing;
+      return { puts: [...puts], restores };
+    });
+    assert.deepEqual(seen, { puts: ['ok'], restores: [...Array(5).fill('disk_full at once'), 'ok'] });
+  });
+
+  inOneTab('a restore goes ahead if the quota check cannot have a storage bucket', async (tab) => {
+    const seen = await withQuota(tab, async ({ restore, random }) => {
+      navigator.storageBuckets.open = () => Promise.reject(new DOMException('too many buckets', 'QuotaExceededError'));
+      const atLimit = await restore(5, random);
+      delete Navigator.prototype.storageBuckets;
+      return [atLimit, await restore(5, random)];
+    });
+    assert.deepEqual(seen, ['ok', 'ok']);
+  });
+
+  inOneTab("the space of the quota check's own database does not count against a restore", async (tab) => {
+    // This tab is in a private window, where an empty database takes 74 kB.
+    await connect(tab);
+    const { usage } = await tab.evaluate(() => navigator.storage.estimate());
+    const session = await tab.context().newCDPSession(tab);
+    const origin = new URL(tab.url()).origin;
+    await session.send('Storage.overrideQuotaForOrigin', { origin, quotaSize: usage + 170_000 });
+    const seen = await tab.evaluate(async () => {
+      const source = new Store();
+      for (let id = 0; id < 5; id += 1) source.put(`photo/${id}`, noise(20_000));
+      return outcome(db.import(source.export()));
+    });
+    assert.equal(seen, 'ok');
   });
 }
 

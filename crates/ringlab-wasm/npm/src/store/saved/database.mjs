@@ -26,8 +26,6 @@ export const ALL_RECORDS = '\u2200';
 export const LEASE_MS = 250;
 const FORMAT_VERSION = 1;
 const TABLES = ['records', 'metadata'];
-/** Each part of a `Blob` costs a message to the browser's process. */
-const BLOB_PARTS = 64;
 
 export class Database {
   #fence = new Fence();
@@ -175,25 +173,6 @@ export class Database {
   }
 
   /**
-   * Asks Chromium whether a transaction of this size would exceed the quota, and stores nothing. It counts every value that a
-   * transaction has put, but writes a `Blob` only after that check, and only if its key still has it.
-   * @param {number} bytes
-   */
-  async refusesBytes(bytes) {
-    /** @type {(size: number, end: 'commit' | 'abort') => Promise<unknown>} */
-    const probe = (size, end) =>
-      this.#transact('readwrite', (_, metadata) => {
-        for (const value of [blobOf(size), 0]) metadata.put(value, 'probe');
-        metadata.delete('probe');
-        metadata.transaction[end]();
-      }).catch((error) => error);
-    if (isOverQuota(await probe(bytes, 'commit'))) return true;
-    // Chromium has deducted those bytes from its cached figure of the free space. A larger request makes it measure again.
-    await probe(4 * bytes, 'abort');
-    return false;
-  }
-
-  /**
    * Hands a transaction to the browser, which completes it even if the page runs no other task.
    * @param {Change[]} changes
    */
@@ -321,17 +300,8 @@ export class Database {
 /** @param {string} name */
 const idOf = (name) => `ringlab:${name}`;
 
-/**
- * Gives a `Blob` whose parts share their memory.
- * @param {number} size
- */
-function blobOf(size) {
-  const part = new Blob([new Uint8Array(Math.ceil(size / BLOB_PARTS))]);
-  return new Blob(Array(BLOB_PARTS).fill(part)).slice(0, size);
-}
-
 /** @param {any} error */
-const isOverQuota = (error) => error?.name === 'QuotaExceededError';
+export const isOverQuota = (error) => error?.name === 'QuotaExceededError';
 
 /** @type {(transaction: IDBTransaction) => [records: IDBObjectStore, metadata: IDBObjectStore]} */
 const tablesOf = (transaction) => [transaction.objectStore('records'), transaction.objectStore('metadata')];
@@ -366,7 +336,7 @@ function apply(changes, records, metadata, clear) {
  * @template T
  * @param {IDBRequest<T>} request
  */
-async function resultOf(request) {
+export async function resultOf(request) {
   await new Promise((resolve, reject) => {
     request.onsuccess = resolve;
     request.onerror = () => reject(request.error);

@@ -32,12 +32,7 @@ const DRAFT_SHARE = 0.15;
  * @returns {Promise<ImportResult>}
  */
 export async function importSaved(backend, saved, { backup, mode, clear }, { signal, onProgress }) {
-  const [{ name, database, writer }, cluster, draft, stop] = [
-    saved,
-    backend.cluster(),
-    new Draft(),
-    new AbortController(),
-  ];
+  const [{ name, writer }, cluster, draft, stop] = [saved, backend.cluster(), new Draft(), new AbortController()];
   const unlink = link(signal, stop);
   // A page that is suspended in the middle of a transaction would keep the next owner from loading the store.
   const unfollow = followPage({ onLeave: () => stop.abort() });
@@ -58,7 +53,7 @@ export async function importSaved(backend, saved, { backup, mode, clear }, { sig
     );
     stop.signal.throwIfAborted();
     if (error) return { error };
-    if (await exceedsQuota(database, draft.records, pacing(DRAFT_SHARE, DRAFT_SHARE)))
+    if (await exceedsQuota(draft.records, pacing(DRAFT_SHARE, DRAFT_SHARE)))
       return { error: toFailure(storeError(name, 'disk_full', NO_ROOM), false) };
     return await writer.writeImport(draft.records, clear, pacing(DRAFT_SHARE, 1), (isAttached) => {
       if (!isAttached) throw interruption(name);

@@ -2,8 +2,9 @@
 // refused transaction, even after a restart. Browsers compress what they store, so every size here is a lower bound.
 
 import { partsOf } from './long-write.mjs';
+import { chromiumRefuses } from './quota-probe.mjs';
 
-/** @import { Change, Database, Pacing } from './database.mjs' */
+/** @import { Change, Pacing } from './database.mjs' */
 
 /** A smaller import costs too little to check. */
 const CHECKED_BYTES_MIN = 1 << 16;
@@ -13,11 +14,10 @@ const CHROMIUM = { compressedFrom: 65_000, ratioMax: 22 };
 const DEFLATE_MARGIN = 2 / 3;
 
 /**
- * @param {Database} database
  * @param {Iterable<Change>} changes
  * @param {Pacing} pacing
  */
-export async function exceedsQuota(database, changes, { signal, onProgress }) {
+export async function exceedsQuota(changes, { signal, onProgress }) {
   let [bytes, chromiumBytes] = [0, 0];
   for (const [key, record] of changes) {
     if (typeof record !== 'string') continue;
@@ -28,8 +28,7 @@ export async function exceedsQuota(database, changes, { signal, onProgress }) {
   const estimate = (await storageEstimate().catch(() => {})) ?? {};
   const { quota = Infinity, usage = 0 } = estimate;
   // Only Chromium has this field. Its estimate can be a constant, which hides the quota from fingerprinting.
-  if ('usageDetails' in estimate)
-    return chromiumBytes > quota - usage || database.refusesBytes(Math.floor(chromiumBytes));
+  if ('usageDetails' in estimate) return chromiumBytes > quota - usage || chromiumRefuses(Math.floor(chromiumBytes));
 
   // Other browsers can reuse space that counts as used.
   if (bytes <= quota) return false;

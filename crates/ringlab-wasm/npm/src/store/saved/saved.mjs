@@ -124,10 +124,6 @@ export class SavedStore {
     return this.#contents.writer;
   }
 
-  get database() {
-    return this.#contents.database;
-  }
-
   get lastClear() {
     return this.#contents.database.lastClear;
   }
