@@ -69,7 +69,8 @@ impl Load {
         load
     }
 
-    /// Pauses the clients while `action` runs. A put that has already begun still finishes, as does its get.
+    /// Keeps the clients from starting new puts while `action` runs. This does not interrupt or wait for a
+    /// client that is already putting a key or reading it back.
     pub(super) fn pause_during(&self, action: impl FnOnce()) {
         self.flags.is_paused.store(true, Relaxed);
         action();
