@@ -116,8 +116,8 @@ impl Gate {
             }
             Phase::Draining(_) => STOPPING.to_owned(),
             // The reason names addresses and files, and the readiness routes need no token.
-            Phase::Waiting(reason) if !is_readiness => reason,
-            _ => "this process has not joined its cluster yet; see its log".to_owned(),
+            Phase::Waiting(reason) if !is_readiness || self.has_access(&request) => reason,
+            _ => "this process is waiting for its cluster; its log says why".to_owned(),
         };
         let error = match self.access.check(request.method(), path, request.headers()) {
             Err(error) => error,
@@ -125,6 +125,12 @@ impl Gate {
             Ok(_) => Code::Unavailable.error(reason),
         };
         ErrorBody::from(error).into_response()
+    }
+
+    /// Returns whether the sender may read keys, and so could learn the reason from their routes.
+    fn has_access<B>(&self, request: &Request<B>) -> bool {
+        let headers = request.headers();
+        self.access.check(&Method::GET, "/v1/keys", headers).is_ok()
     }
 
     async fn started(&self) -> Phase {

@@ -10,6 +10,7 @@ mod clocks;
 mod copies;
 mod formation;
 mod formats;
+mod growth;
 mod health;
 mod restarts;
 mod restores;

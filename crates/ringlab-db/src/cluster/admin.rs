@@ -195,7 +195,7 @@ impl Cluster {
         if let Some(peers) = self.peers.as_ref().filter(|peers| peers.local.id == id)
             && peers.network.forget_other_founding()
         {
-            data_dir.record_network(&peers.network)?;
+            data_dir.record_network(&peers.network, &self.view().layout)?;
             if is_intact {
                 return Ok(());
             }

@@ -23,6 +23,7 @@ use std::time::{Duration, Instant};
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::version::ClusterId;
+use ringlab_core::store::protocol::layout::Layout;
 use ringlab_disk::directory::Directory;
 use ringlab_wire::Contact;
 
@@ -172,6 +173,12 @@ impl DataDir {
         self.manifest.peers.clone()
     }
 
+    /// Returns the size of the largest cluster that this directory remembers being part of.
+    pub(super) fn most_members(&self) -> u32 {
+        let listed = || self.known_nodes().len() as u32;
+        self.manifest.most_members.unwrap_or_else(listed)
+    }
+
     /// Gives `network` what earlier runs have recorded. Returns the contacts that it may dial.
     pub(super) fn restore_network(&self, network: &Network) -> Vec<Contact> {
         if let Some(founding) = self.founding {
@@ -191,8 +198,13 @@ impl DataDir {
         contacts
     }
 
-    /// Records what `network` has learned.
-    pub(super) fn record_network(&mut self, network: &Network) -> Result<(), Error> {
+    /// Records what `network` has learned, and the size of the cluster in `layout`.
+    pub(super) fn record_network(
+        &mut self,
+        network: &Network,
+        layout: &Layout,
+    ) -> Result<(), Error> {
+        let members = layout.last_settled().1.ring.len() as u32;
         self.founding = network.founding();
         for id in self.nodes() {
             if let Some(founding) = self.founding.filter(|_| self.is_in_place(id))
@@ -206,6 +218,7 @@ impl DataDir {
             // In this order, an address that is confirmed meanwhile is at worst withheld again.
             manifest.withheld = network.withheld();
             manifest.set_peers(network.contacts());
+            manifest.most_members = manifest.most_members.max(Some(members));
             manifest.other_founding = network.other_founding();
             manifest.founding = network.founding().map(|founding| founding.0);
         })
@@ -246,7 +259,10 @@ impl DataDir {
                  move the node here, list a member there"
             );
         }
+        let size = options.cluster_size(|seed| seed == address);
         let edit = |manifest: &mut Manifest| {
+            // Once the options have followed a shrinking cluster, higher ones mean that it grew again.
+            manifest.most_members = manifest.most_members.min(Some(size));
             (manifest.site, manifest.withheld) = (Some(site.clone()), withheld.clone());
             if !manifest.stamps.contains_key(&id.0) {
                 manifest.joining = true;

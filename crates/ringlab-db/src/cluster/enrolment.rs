@@ -3,6 +3,7 @@
 //! | Its directory | The process |
 //! |---|---|
 //! | has a node | runs it, and asks a member for the addresses if the manifest was lost or has none |
+//! | knows fewer members than the options name | may be an old snapshot, so it first waits for a member, or for every listed process |
 //! | has a node that is running elsewhere | is a copy, and fails |
 //! | is empty, and a member has its address | has lost its disk, so it runs that node and refills |
 //! | is empty, like that of every expected process | founds the cluster if its address sorts first |
@@ -80,11 +81,20 @@ impl Enrolment<'_> {
         if let Some(&id) = data_dir.nodes().first() {
             let (stored, is_lost) = (data_dir.contacts(), data_dir.has_lost_contacts());
             let has_run = !stored.is_empty() || data_dir.layout_version() > 0;
+            let known = data_dir.most_members();
+            let lacks_members = known < options.cluster_size(|seed| seed == address);
+            // The contacts of former members are kept for a while.
+            let is_alone =
+                stored.iter().all(|contact| contact.id == id) || (lacks_members && known == 1);
             let preparation = async {
                 let contacts = if is_lost {
                     self.fetch_contacts().await
-                } else if has_run && stored.iter().all(|contact| contact.id == id) {
-                    self.look_for_members(id, stored).await
+                } else if lacks_members || (has_run && is_alone) {
+                    match self.look_for_members(&address, known).await {
+                        Some(members) if is_alone => adopt_members(id, stored, members),
+                        // Its peers tell a node of later members, which a restored cluster must refuse.
+                        _ => stored,
+                    }
                 } else {
                     stored
                 };
@@ -166,26 +176,50 @@ impl Enrolment<'_> {
         }
     }
 
-    /// Returns the members that answer within [`LISTENING_TIME`], or else `stored`.
+    /// Returns the members that a running one lists, or `None` if no member answers within
+    /// [`LISTENING_TIME`].
     ///
-    /// A directory that knows no peer may be a copy from before the cluster grew, and its node `id`
-    /// would form quorums alone.
-    async fn look_for_members(&self, id: NodeId, stored: Vec<Contact>) -> Vec<Contact> {
-        let started = Instant::now();
+    /// The directory may be a snapshot from before the cluster grew beyond the `known` members, and
+    /// those would form quorums without the others. So if the options name a larger cluster, that
+    /// time counts only while every listed process answers.
+    async fn look_for_members(&self, address: &str, known: u32) -> Option<Vec<Contact>> {
+        let mut started = Instant::now();
         loop {
             let is_last_try = started.elapsed() >= LISTENING_TIME;
-            if let Some(members) = member_lists(&self.survey().await).next() {
-                tracing::warn!("found members that the data directory does not know");
-                // The node may have been removed since, and then keeps its own contact.
-                let is_listed = members.iter().any(|member| member.id == id);
-                let own = stored.into_iter().filter(|_| !is_listed);
-                return own.chain(members.iter().cloned()).collect();
+            let survey = self.survey().await;
+            if let Some(members) = member_lists(&survey).next() {
+                return Some(members.clone());
             }
-            if is_last_try {
-                return stored;
+            if let Err(problem) = self.check_not_outgrown(address, known, &survey) {
+                self.pause(problem).await;
+                started = Instant::now();
+            } else if is_last_try {
+                return None;
+            } else {
+                sleep(RETRY_INTERVAL).await;
             }
-            sleep(RETRY_INTERVAL).await;
         }
+    }
+
+    /// Fails, with the remedies, if a listed process that has not answered may be a later member.
+    fn check_not_outgrown(&self, address: &str, known: u32, survey: &Survey) -> Result<(), String> {
+        let process = |seed: &str| Some(survey.get(seed)?.as_ref().ok()?.as_ref().ok()?.process);
+        let is_own = |seed: &str| seed == address || process(seed) == Some(self.network.process);
+        let others = self.options.join.iter().filter(|seed| !is_own(seed));
+        let silent = Vec::from_iter(others.filter_map(|seed| match survey.get(seed)? {
+            Ok(Ok(_)) => None,
+            Ok(Err(error)) => Some(format!("{seed}: {error}")),
+            Err(error) => Some(format!("{seed}: {error}")),
+        }));
+        if silent.is_empty() || known >= self.options.cluster_size(is_own) {
+            return Ok(());
+        }
+        Err(format!(
+            "waiting for peers, because the data directory knows fewer members ({known}) than --join \
+             names, and may be a snapshot from before the cluster grew; start them or, if they are \
+             not members, take them out of --join and lower any --expect; {}",
+            silent.join("; ")
+        ))
     }
 
     /// Returns the previous address of node `id`, if another process still runs it there.
@@ -329,6 +363,15 @@ impl Enrolment<'_> {
         self.gate.refuse(reason);
         sleep(RETRY_INTERVAL).await;
     }
+}
+
+/// Returns the contacts of a lone node `id` that has found `members`.
+fn adopt_members(id: NodeId, stored: Vec<Contact>, members: Vec<Contact>) -> Vec<Contact> {
+    tracing::warn!("found members that the data directory does not know");
+    // The node may have been removed since, and then keeps its own contact.
+    let is_listed = members.iter().any(|member| member.id == id);
+    let own = stored.into_iter().filter(|own| own.id == id && !is_listed);
+    own.chain(members).collect()
 }
 
 fn member_lists(survey: &Survey) -> impl Iterator<Item = &Vec<Contact>> {

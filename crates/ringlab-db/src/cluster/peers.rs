@@ -135,7 +135,7 @@ impl Cluster {
     /// logged, because a full disk must not block the change that would relieve it.
     pub(super) fn save_contacts(&self, data_dir: &mut DataDir) {
         if let Some(peers) = &self.peers
-            && let Err(error) = data_dir.record_network(&peers.network)
+            && let Err(error) = data_dir.record_network(&peers.network, &self.view().layout)
         {
             tracing::warn!(%error, "cannot save the peers' addresses");
         }

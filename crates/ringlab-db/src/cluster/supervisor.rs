@@ -235,7 +235,7 @@ impl Cluster {
         data_dir.record_layout_version(version)?;
         if let Some(Peers { network, .. }) = &self.peers {
             network.forget_unless(|id| !is_current || members.contains_key(&id));
-            data_dir.record_network(network)?;
+            data_dir.record_network(network, &view.layout)?;
         } else if is_current && view.is_settled() {
             for (&id, report) in &view.reports {
                 let is_delivering = report.failure.is_none() && report.hints > 0;

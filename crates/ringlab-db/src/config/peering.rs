@@ -6,6 +6,9 @@ use std::path::PathBuf;
 
 use super::NODES_MAX;
 
+/// In a cluster of this size, every default quorum includes a node that would notice a restored one.
+const SELF_CHECKING_SIZE: u32 = 3;
+
 /// How a process reaches the others of its cluster.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -17,7 +20,8 @@ pub struct Peering {
     pub advertise: Option<String>,
     /// The peer addresses of some members. Without any, an empty data directory founds a cluster.
     /// A node that has joined uses them to find peers that have moved. A directory that may be a
-    /// copy, and has a new address, dials only these and the members that they name.
+    /// copy, and has a new address, dials only these and the members that they name. One that knows
+    /// fewer members may be an old snapshot, and waits to hear from them.
     pub join: Vec<String>,
     /// The number of addresses in `join`, if they are those of all processes, this one included.
     /// The processes then form a cluster once all are running and none has data.
@@ -50,6 +54,14 @@ impl Peering {
     pub(crate) fn founders(&self) -> Option<Vec<String>> {
         let addresses = BTreeSet::from_iter(self.join.iter().cloned());
         self.expect.map(|_| addresses.into_iter().collect())
+    }
+
+    /// Returns the number of members that a data directory must know to start without hearing from
+    /// them. Without `expect`, `join` may hold spare addresses, so it counts only up to a safe size.
+    pub(crate) fn cluster_size(&self, is_own: impl Fn(&str) -> bool) -> u32 {
+        let others = BTreeSet::from_iter(self.join.iter().filter(|seed| !is_own(seed)));
+        self.expect
+            .unwrap_or((others.len() as u32 + 1).min(SELF_CHECKING_SIZE))
     }
 
     pub(super) fn problem(&self) -> Option<String> {

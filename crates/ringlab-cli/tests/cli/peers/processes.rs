@@ -72,11 +72,20 @@ impl Processes {
             .ids()
             .pop()
             .map(|id| format!("--join={}", self.address(id)));
+        self.prepare_new();
+        self.spawn(self.last_id, &[flags, seed.as_deref().as_slice()].concat());
+        self.last_id
+    }
+
+    /// Gives the next process its address, without starting it.
+    pub(super) fn prepare_new(&mut self) {
         self.last_id += 1;
         self.nodes
             .insert(self.last_id, (Server::new(&[]), Proxy::start()));
-        self.spawn(self.last_id, &[flags, seed.as_deref().as_slice()].concat());
-        self.last_id
+    }
+
+    pub(super) fn server_mut(&mut self, id: u32) -> &mut Server {
+        &mut self.nodes.get_mut(&id).unwrap().0
     }
 
     pub(super) fn restart(&mut self, id: u32, flags: &[&str]) {

@@ -52,6 +52,10 @@ pub(super) struct Manifest {
     /// The highest id among the `peers` of the snapshot that this directory was restored from.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) newest_in_snapshot: Option<NodeId>,
+    /// The most members that a cluster of processes has had, but no more than the options of its latest
+    /// start named or it has had since. Tells a cluster that has shrunk from a snapshot of one that grew.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) most_members: Option<u32>,
     /// The latest epoch of the fencing tokens, which only a process without peers has.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) epoch: Option<u32>,
@@ -78,6 +82,7 @@ impl Manifest {
             other_founding: None,
             founding: None,
             newest_in_snapshot: None,
+            most_members: None,
             epoch: None,
         }
     }
