@@ -103,7 +103,8 @@ async fn coordinator_put(app: AppState, request: Request) -> ClassicResult<Statu
 /// Read a key, with 404 if it is missing
 #[utoipa::path(
     get, path = "/client/get/{key}", tag = "classic", params(("key" = String, Path)),
-    responses((status = 200, description = "The value, or one of its siblings", body = String)),
+    responses((status = 200, description = "The value, or one of its siblings", body = String,
+        headers(("ETag" = String, description = "Absent if there are siblings")))),
 )]
 async fn client_get(State(app): AppState, uri: Uri) -> ClassicResult<Response> {
     Ok(read(&app, &uri).await?.unwrap_or_else(not_found))
@@ -112,7 +113,8 @@ async fn client_get(State(app): AppState, uri: Uri) -> ClassicResult<Response> {
 /// Read a key, with an empty body if it is missing
 #[utoipa::path(
     get, path = "/coordinator/{key}", tag = "classic", params(("key" = String, Path)),
-    responses((status = 200, description = "The value, or one of its siblings", body = String)),
+    responses((status = 200, description = "The value, or one of its siblings", body = String,
+        headers(("ETag" = String, description = "Absent if there are siblings")))),
 )]
 async fn coordinator_get(State(app): AppState, uri: Uri) -> ClassicResult<Response> {
     Ok(read(&app, &uri).await?.unwrap_or_default())
@@ -178,7 +180,9 @@ async fn read(app: &App, uri: &Uri) -> ApiResult<Option<Response>> {
         content_type,
         object.bytes.clone(),
     )?;
-    let etag = reply.etag.map(|etag| [(header::ETAG, etag)]);
+    // The tag stands for all siblings, so a write with it would replace those that are not shown.
+    let etag = reply.etag.filter(|_| reply.objects.len() == 1);
+    let etag = etag.map(|etag| [(header::ETAG, etag)]);
     Ok(Some((etag, response).into_response()))
 }
 
