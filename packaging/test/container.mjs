@@ -39,6 +39,28 @@ class Operator extends User {
     };
   }
 
+  /** Writes `cert.pem` and `key.pem`, for 127.0.0.1. */
+  createCertificate() {
+    this.ok([
+      'openssl',
+      'req',
+      '-x509',
+      '-newkey',
+      'rsa:2048',
+      '-nodes',
+      '-keyout',
+      'key.pem',
+      '-out',
+      'cert.pem',
+      '-subj',
+      '/CN=localhost',
+      '-addext',
+      'subjectAltName=IP:127.0.0.1',
+      '-addext',
+      'basicConstraints=critical,CA:FALSE',
+    ]);
+  }
+
   /** Returns the user and group that own `path` in a container. */
   owner(name, path) {
     // Without root, a container can be mounted only in a user namespace.
@@ -89,25 +111,21 @@ export function container(release) {
     );
   }
 
+  checkImage('the server needs TLS at its default address, and serves HTTPS with it', async (operator) => {
+    const { name, config, serve } = operator.build(true);
+    const refusal = operator.run([...serve.slice(0, -1), '--token=secret']);
+    assert.ok(refusal.status === 1 && refusal.stderr.includes('--plain-http'), refusal.stderr);
+
+    operator.createCertificate();
+    operator.ok(operator.buildah('copy', `--chown=${config.User}`, name, 'cert.pem', 'key.pem', '/tls/'));
+    const server = await operator.start([...serve, '--tls-cert=/tls/cert.pem', '--tls-key=/tls/key.pem']);
+    assert.match(server.url, /^https:/);
+    operator.ok(['./ringlab', 'status', `--url=${server.url}`, '--ca-cert=cert.pem']);
+    await server.stop('SIGTERM', server.pid);
+  });
+
   checkImage("the gateway checks a rediss:// backend against the image's certificates", async (operator) => {
-    operator.ok([
-      'openssl',
-      'req',
-      '-x509',
-      '-newkey',
-      'rsa:2048',
-      '-nodes',
-      '-keyout',
-      'key.pem',
-      '-out',
-      'cert.pem',
-      '-subj',
-      '/CN=backend',
-      '-addext',
-      'subjectAltName=IP:127.0.0.1',
-      '-addext',
-      'basicConstraints=critical,CA:FALSE',
-    ]);
+    operator.createCertificate();
     const [key, cert] = ['key.pem', 'cert.pem'].map((name) => readFileSync(join(operator.folder, name)));
     const untrusted = await connectGateway(operator, { key, cert });
     assert.ok(!untrusted.sentCommand && /certificate/.test(untrusted.log), untrusted.log);

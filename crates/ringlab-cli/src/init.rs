@@ -49,8 +49,11 @@ impl Init {
         Peering::create_secret(&self.cluster_secret).map_err(|error| anyhow!("{error}"))?;
         let path = self.cluster_secret.display().to_string();
         let lines = [
-            format!("created {path}; copy it to every machine, and run on each:"),
-            "  ringlab serve --cluster-secret FILE --peer-listen 0.0.0.0:7100 \
+            format!(
+                "created {path}; copy it to every machine, set RINGLAB_TOKEN, and run on each:"
+            ),
+            "  ringlab serve --listen 0.0.0.0:3000 --tls-cert cert.pem --tls-key key.pem \
+             --cluster-secret FILE --peer-listen 0.0.0.0:7100 \
              --join HOST1:7100,HOST2:7100,HOST3:7100 --expect 3"
                 .to_owned(),
         ];

@@ -30,7 +30,7 @@ pub(crate) struct Serve {
     /// Create a new store only in a directory that `ringlab init --data DIR` has prepared
     #[arg(long, env = "RINGLAB_REQUIRE_INIT")]
     require_init: bool,
-    /// Address to listen on; anything but loopback requires --token
+    /// Address to listen on; anything but loopback requires --token and either TLS or --plain-http
     #[arg(long, env = "RINGLAB_LISTEN", value_name = "HOST:PORT")]
     #[arg(default_value_t = Config::default().listen, value_parser = resolve)]
     listen: SocketAddr,
@@ -117,6 +117,9 @@ struct Access {
     #[arg(long, env = "RINGLAB_TLS_KEY", value_name = "FILE")]
     #[arg(requires = "tls_cert")]
     tls_key: Option<PathBuf>,
+    /// Allow listening beyond loopback without TLS, which leaves tokens and values unencrypted
+    #[arg(long, env = "RINGLAB_PLAIN_HTTP")]
+    plain_http: bool,
     /// Host names to accept besides loopback when there is no token
     #[arg(long, env = "RINGLAB_ALLOW_HOST", value_name = "NAME")]
     #[arg(value_delimiter = ',')]
@@ -213,6 +216,7 @@ impl Serve {
         config.old_read_token = access.old_read_token;
         config.cors_origins = access.cors_origin;
         config.tls = tls.map(|(cert, key)| Tls::new(cert, key));
+        config.plain_http = access.plain_http;
         config.allowed_hosts = access.allow_host;
         config.dashboard = crate::dashboard::files();
         config.http_threads = limits.http_threads;

@@ -32,7 +32,7 @@ pub struct Config {
     pub require_init: bool,
     /// Keeps the keys in Valkey or Redis, instead of running nodes in `data`.
     pub backend: Option<valkey::Options>,
-    /// The address to listen on. Any address but loopback requires a `token`.
+    /// The address to listen on. Any address but loopback requires a `token`, and `tls` or `plain_http`.
     pub listen: SocketAddr,
     /// The number of nodes in a new cluster: 1 to 64, or 3 if unset. An existing cluster keeps its
     /// members.
@@ -60,6 +60,9 @@ pub struct Config {
     pub cors_origins: Vec<String>,
     /// Serves HTTPS instead of HTTP.
     pub tls: Option<Tls>,
+    /// Allows an address other than loopback without `tls`. Tokens and values then cross the network
+    /// unencrypted.
+    pub plain_http: bool,
     /// Names besides loopback that the `Host` header may hold when there is no `token`.
     pub allowed_hosts: Vec<String>,
     /// The files of a built dashboard, by relative path, to serve under `/ui`.
@@ -128,6 +131,7 @@ impl Default for Config {
             old_read_token: None,
             cors_origins: Vec::new(),
             tls: None,
+            plain_http: false,
             allowed_hosts: Vec::new(),
             dashboard: BTreeMap::new(),
             http_threads: None,

@@ -26,7 +26,7 @@ use self::timeouts::Timeouts;
 pub use self::tls::Certificate;
 use crate::gate::Gate;
 use crate::workers::Workers;
-use crate::{Config, Error, validation};
+use crate::{Config, Error};
 
 /// The pause after a failed accept, which usually means that no descriptor is free.
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
@@ -51,9 +51,6 @@ pub(crate) struct Listener {
 impl Listener {
     pub(crate) fn bind(config: &Config, gate: Gate) -> Result<Self, Error> {
         let tls = config.tls.as_ref().map(Certificate::load).transpose()?;
-        if tls.is_none() && !validation::is_loopback(config) {
-            tracing::warn!("TLS is off, so tokens and values cross the network unencrypted");
-        }
         let error = |error| Error::listen(config.listen, error);
         let socket = listen(config.listen).map_err(error)?;
         let budget = Budget::claim(config)?;

@@ -77,6 +77,13 @@ fn access_problem(config: &Config) -> Option<String> {
     } else if config.token.is_none() && config.cors_origins.iter().any(|origin| origin == "*") {
         "--cors-origin '*' would let every web page read and write this store; set --token, \
          or name the origins"
+    } else if !is_loopback(config) && config.tls.is_none() && !config.plain_http {
+        return Some(format!(
+            "{} is reachable from other machines, so tokens and values would cross the network \
+             unencrypted; set --tls-cert and --tls-key, or listen on 127.0.0.1, or set --plain-http \
+             if something else protects that network",
+            config.listen
+        ));
     } else {
         return config
             .cors_origins
@@ -86,6 +93,6 @@ fn access_problem(config: &Config) -> Option<String> {
     Some(problem.to_owned())
 }
 
-pub(crate) fn is_loopback(config: &Config) -> bool {
+fn is_loopback(config: &Config) -> bool {
     config.listen.ip().to_canonical().is_loopback()
 }

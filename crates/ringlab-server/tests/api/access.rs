@@ -74,6 +74,33 @@ fn a_public_address_needs_a_token() {
 }
 
 #[test]
+fn a_public_address_needs_tls_or_consent_to_plain_http() {
+    let mut server = TestServer::stopped(1);
+    server.config.token = Some("data".into());
+    // This mistake is found after those of access, and before the address is bound.
+    server.config.connections_max = 0;
+    for address in ["0.0.0.0:0", "[::]:0", "192.0.2.1:0", "[::ffff:192.0.2.1]:0"] {
+        server.config.listen = address.parse().unwrap();
+        server.assert_cannot_start("set `Config::tls`, or listen on 127.0.0.1");
+        server.assert_cannot_start("`Config::plain_http`");
+    }
+    server.config.plain_http = true;
+    server.assert_cannot_start("connection limit");
+    server.config.token = None;
+    server.assert_cannot_start("set a token");
+
+    server.config.token = Some("data".into());
+    server.config.plain_http = false;
+    server.config.tls = Some(Tls::new("cert.pem", "key.pem"));
+    server.assert_cannot_start("connection limit");
+    server.config.tls = None;
+    for address in ["127.0.0.2:0", "[::1]:0", "[::ffff:127.0.0.1]:0"] {
+        server.config.listen = address.parse().unwrap();
+        server.assert_cannot_start("connection limit");
+    }
+}
+
+#[test]
 fn foreign_pages_cannot_write() {
     let server = TestServer::with(1, |config| config.allowed_hosts.push("store.test".into()));
     for (host, origin, status) in [

@@ -40,6 +40,7 @@ impl Machines {
             .lines()
             .filter_map(|line| line.split_once('='))
             .filter(|(name, _)| !["RINGLAB_LISTEN", "RINGLAB_TOKEN"].contains(name))
+            .filter(|(name, _)| !name.starts_with("RINGLAB_TLS_"))
             .map(|(name, value)| (name.to_owned(), value.to_owned()))
             .collect();
     }

@@ -89,6 +89,7 @@ impl Network {
             .env_clear()
             .env("PATH", env::var_os("PATH").unwrap())
             .env("RINGLAB_TOKEN", TOKEN)
+            .env("RINGLAB_PLAIN_HTTP", "true")
             .stdout(log.try_clone().unwrap())
             .stderr(log)
             .spawn();
