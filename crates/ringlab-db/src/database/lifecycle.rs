@@ -9,6 +9,7 @@ use std::sync::{Arc, Weak};
 use std::thread;
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::{oneshot, watch};
 use tokio::task::AbortHandle;
@@ -114,10 +115,11 @@ impl State {
         T: Send + 'static,
         F: Future<Output = ApiResult<T>> + Send + 'static,
     {
-        let _writing = is_write.then(|| self.pacing.begin_write());
         let task = {
             let open = self.enter()?;
-            open.runtime.spawn(call(open.clone()))
+            let writing = is_write.then(|| self.pacing.begin_write());
+            let call = call(open.clone());
+            open.runtime.spawn(call.inspect(|_| drop(writing)))
         };
         let _cancel = AbortOnDrop(task.abort_handle());
         match task.await {

@@ -3,6 +3,7 @@
 
 use std::cell::Cell;
 use std::future::poll_fn;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::task::Poll;
 use std::thread;
@@ -22,17 +23,17 @@ thread_local! {
 /// Counts a database's writes in progress.
 #[derive(Default)]
 pub(super) struct Pacing {
-    writes: AtomicUsize,
+    writes: Arc<AtomicUsize>,
 }
 
 /// A write in progress, until it is dropped.
-pub(super) struct Writing<'a>(&'a Pacing);
+pub(super) struct Writing(Arc<AtomicUsize>);
 
 impl Pacing {
-    pub(super) fn begin_write(&self) -> Writing<'_> {
+    pub(super) fn begin_write(&self) -> Writing {
         GETS.set(0);
         self.writes.fetch_add(1, Relaxed);
-        Writing(self)
+        Writing(self.writes.clone())
     }
 
     /// Yields now and then. It works on any executor.
@@ -63,9 +64,9 @@ impl Pacing {
     }
 }
 
-impl Drop for Writing<'_> {
+impl Drop for Writing {
     fn drop(&mut self) {
-        self.0.writes.fetch_sub(1, Relaxed);
+        self.0.fetch_sub(1, Relaxed);
     }
 }
 
@@ -77,7 +78,21 @@ fn count_get() -> u32 {
 
 #[cfg(test)]
 mod tests {
+    use futures_util::FutureExt;
+
     use super::*;
+    use crate::Database;
+
+    #[tokio::test]
+    async fn a_stored_write_is_over_even_if_its_future_is_not_polled() {
+        let directory = tempfile::tempdir().unwrap();
+        let db = Database::open(directory.path()).await.unwrap();
+        let mut put = Box::pin(db.put("key", "value"));
+        put.as_mut().now_or_never();
+        // This waits for the put's task.
+        db.close().await;
+        assert!(!db.state.pacing.must_yield_thread(GETS_PER_THREAD_YIELD));
+    }
 
     #[test]
     fn a_thread_yields_only_during_a_write_and_only_if_it_keeps_reading() {
