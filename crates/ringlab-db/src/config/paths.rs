@@ -1,7 +1,8 @@
 //! Makes a configuration independent of the working directory, which the host program may change.
 
 use std::env;
-use std::path::{Component, PathBuf};
+use std::io::ErrorKind;
+use std::path::{Component, Path, PathBuf};
 
 use super::{Config, Tls};
 use crate::Error;
@@ -47,9 +48,26 @@ fn resolve(path: &mut PathBuf) -> Result<(), Error> {
     while rest.next_if_eq(&Component::ParentDir).is_some() {
         resolved.pop();
     }
+    if let Some(closed) = closed_ancestor(&resolved) {
+        let problem = format!(
+            "a store opens its files by absolute path, and this user may not enter {}; give it \
+             execute permission on that directory, or use a path outside it",
+            closed.display()
+        );
+        return Err(Error::data(path, problem));
+    }
     resolved.extend(rest);
     *path = resolved;
     Ok(())
+}
+
+/// Returns the highest directory above `directory` that this process may not enter.
+fn closed_ancestor(directory: &Path) -> Option<&Path> {
+    let is_denied = |path: &&Path| {
+        path.metadata()
+            .is_err_and(|error| error.kind() == ErrorKind::PermissionDenied)
+    };
+    directory.ancestors().take_while(is_denied).last()?.parent()
 }
 
 #[cfg(test)]
