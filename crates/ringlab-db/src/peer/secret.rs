@@ -68,9 +68,16 @@ impl Secret {
                 "every user can read the cluster secret; run chmod 600 on it"
             );
         }
-        let problem = "it is not a cluster secret; copy the file that `ringlab init` or the first node \
-                       created or, if every copy is lost, move it away";
-        let secret = Self::parse(&String::from_utf8_lossy(&bytes));
+        let text = String::from_utf8_lossy(&bytes);
+        // In UTF-16 of either byte order, a zero stands between any two ASCII characters.
+        let is_utf_16 = !text.contains(PREFIX) && text.replace('\0', "").contains(PREFIX);
+        let problem = if is_utf_16 {
+            "it was saved as UTF-16; save it as UTF-8, or copy the original file again"
+        } else {
+            "it is not a cluster secret; copy the file that `ringlab init` or the first node \
+             created or, if every copy is lost, move it away"
+        };
+        let secret = Self::parse(&text);
         secret.map(Some).ok_or_else(|| Error::data(path, problem))
     }
 

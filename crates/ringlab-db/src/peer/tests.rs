@@ -248,3 +248,19 @@ fn the_secret_is_private_never_overwritten_and_survives_an_editor() {
     assert_eq!(Secret::parse(&edited).unwrap().cluster, ClusterId(7));
     assert!(Secret::parse(&text[..text.len() - 5]).is_none());
 }
+
+#[test]
+fn a_secret_in_utf_16_is_refused_with_that_cause() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("secret");
+    Secret::generate(ClusterId(7)).create(&path).unwrap();
+    let text = std::fs::read_to_string(&path).unwrap();
+    for mark in ["", "\u{feff}"] {
+        for to_bytes in [u16::to_le_bytes, u16::to_be_bytes] {
+            let units = mark.encode_utf16().chain(text.encode_utf16());
+            std::fs::write(&path, Vec::from_iter(units.flat_map(to_bytes))).unwrap();
+            let error = Secret::read(&path).err().unwrap().to_string();
+            assert!(error.contains("saved as UTF-16"), "{error}");
+        }
+    }
+}
