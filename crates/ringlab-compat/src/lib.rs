@@ -1,55 +1,45 @@
-//! A minimal cluster driver on real directories, shared by the fixture writer and the tests.
-//!
-//! This crate deliberately uses only the names released in 1719b52, so it compiles against that
-//! revision as well as the current one.
-
-#![allow(deprecated, reason = "exercises the released API")]
+//! A minimal driver of nodes on real directories.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use ringlab::message::{Command, Effect, Event, Input, Options, Outcome, RequestId, TimerId};
-use ringlab::node::Node;
-use ringlab::pair::Key;
 use ringlab::ring::NodeId;
+use ringlab::store::model::pair::Key;
+use ringlab::store::{
+    AdminCommand, AdminError, Effect, Event, Input, Level, Node, Outcome, Request, RequestId, Timer,
+};
 use ringlab::time::Instant;
-use ringlab::version::Siblings;
 use ringlab_disk::directory::Directory;
 
 /// Nodes connected by a network without delay, on a virtual clock.
+#[derive(Default)]
 pub struct Cluster {
     /// The running nodes. Inputs for any other node are dropped.
     pub nodes: BTreeMap<NodeId, Node<Directory>>,
     /// The events that nodes have emitted.
     pub events: Vec<Event>,
-    timers: BTreeMap<(NodeId, TimerId), Instant>,
+    timers: BTreeMap<(NodeId, Timer), Instant>,
     now: Instant,
     next_request: u64,
     last_outcome: Option<Outcome>,
+    last_result: Option<Result<(), AdminError>>,
 }
 
 impl Cluster {
-    /// Starts the nodes.
-    pub fn start(nodes: Vec<Node<Directory>>) -> Self {
-        let inputs = nodes.iter().map(|node| (node.id(), Input::Start)).collect();
-        let mut cluster = Self {
-            nodes: nodes.into_iter().map(|node| (node.id(), node)).collect(),
-            events: Vec::new(),
-            timers: BTreeMap::new(),
-            now: Instant::ZERO,
-            next_request: 0,
-            last_outcome: None,
-        };
-        cluster.drain(inputs);
-        cluster
-    }
-
-    /// Starts one more node.
+    /// Starts a node, and connects it to the running ones.
     pub fn add(&mut self, node: Node<Directory>) {
         let id = node.id();
         self.timers.retain(|(owner, _), _| *owner != id);
+        let connected = |peer| Input::PeerLevel {
+            peer,
+            level: Level::LATEST,
+        };
+        let mut inputs = VecDeque::from([(id, Input::Start)]);
+        for &peer in self.nodes.keys() {
+            inputs.extend([(id, connected(peer)), (peer, connected(id))]);
+        }
         self.nodes.insert(id, node);
-        self.drain([(id, Input::Start)].into());
+        self.drain(inputs);
     }
 
     /// Returns the virtual time.
@@ -57,42 +47,29 @@ impl Cluster {
         self.now
     }
 
-    /// Submits `input` to node 1.
-    pub fn submit(&mut self, input: Input) {
-        self.submit_to(NodeId(1), input);
-    }
-
-    /// Gives `input` to `node` and runs for two virtual seconds, twice the request deadline.
-    pub fn submit_to(&mut self, node: NodeId, input: Input) {
-        self.drain([(node, input)].into());
-        self.advance(Duration::from_secs(2));
-    }
-
-    /// Runs a command and returns the key's siblings. Panics if the request fails.
-    pub fn request(&mut self, command: Command) -> Siblings {
-        match self.request_via(NodeId(1), command) {
-            Some(Outcome::Stored(answer) | Outcome::Values(answer)) => answer.siblings,
-            other => panic!("request failed: {other:?}"),
-        }
-    }
-
-    /// Runs a command on `coordinator` and returns its reply, if any.
-    pub fn request_via(&mut self, coordinator: NodeId, command: Command) -> Option<Outcome> {
+    /// Runs a request on `coordinator` and returns its reply, if any.
+    pub fn request(&mut self, coordinator: NodeId, request: Request) -> Option<Outcome> {
         self.next_request += 1;
         let id = RequestId {
             number: self.next_request,
             leg: 0,
         };
-        let options = Options::default();
-        self.submit_to(
-            coordinator,
-            Input::Request {
-                id,
-                command,
-                options,
-            },
-        );
+        self.submit(coordinator, Input::Request { id, request });
         self.last_outcome.take()
+    }
+
+    /// Gives an operator's command to `node` and returns its reply, if any.
+    pub fn admin(&mut self, node: NodeId, command: AdminCommand) -> Option<Result<(), AdminError>> {
+        self.last_result = None;
+        let id = Some(0);
+        self.submit(node, Input::Admin { id, command });
+        self.last_result.take()
+    }
+
+    /// Gives `input` to `node` and runs for two virtual seconds, twice the request deadline.
+    fn submit(&mut self, node: NodeId, input: Input) {
+        self.drain([(node, input)].into());
+        self.advance(Duration::from_secs(2));
     }
 
     /// Advances the clock, firing timers in order.
@@ -114,7 +91,7 @@ impl Cluster {
                 continue;
             };
             let mut effects = Vec::new();
-            node.handle(self.now, &mut || 0, input, &mut effects);
+            node.step(self.now, &mut || 0, input, &mut effects);
             for effect in effects {
                 match effect {
                     Effect::Send { to, message } => {
@@ -129,7 +106,8 @@ impl Cluster {
                         self.timers.remove(&(from, id));
                     }
                     Effect::Observe(event) => self.events.push(event),
-                    Effect::Append { .. } | Effect::Stored(_) => {}
+                    Effect::AdminReply { result, .. } => self.last_result = Some(result),
+                    _ => {}
                 }
             }
         }

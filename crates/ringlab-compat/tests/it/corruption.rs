@@ -4,7 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::{Event, Input};
+use ringlab::store::{AdminCommand, Event};
 
 use crate::directories::{Directories, files, spec};
 
@@ -63,11 +63,8 @@ impl Damage {
 }
 
 fn accept_loss(dirs: &mut Directories) -> bool {
-    let now = dirs.cluster.now();
-    let node = dirs.cluster.nodes.get_mut(&NodeId(1)).unwrap();
-    let accepted = node.accept_data_loss(now, &mut || 0, &mut Vec::new());
-    dirs.cluster.submit(Input::Sync);
-    accepted
+    let reply = dirs.cluster.admin(NodeId(1), AdminCommand::AcceptDataLoss);
+    reply.unwrap().is_ok()
 }
 
 #[test]
@@ -76,7 +73,7 @@ fn only_copy_stays_unavailable_until_the_loss_is_accepted() {
     assert!(!accept_loss(&mut dirs));
     let damage = Damage::to_footer(&mut dirs, 1);
     let names_file =
-        |event: &Event| matches!(event, Event::Damaged { what, .. } if what.contains("1.table"));
+        |event: &Event| matches!(event, Event::DataLost { cause, .. } if cause.contains("1.table"));
     assert!(dirs.cluster.events.iter().any(names_file));
     assert_eq!(readable(&mut dirs), 0);
     dirs.restart(1);

@@ -12,7 +12,7 @@ use ringlab::store::model::settings::{Setting, Settings};
 use ringlab::store::model::version::{ClusterId, Siblings, VersionVector};
 use ringlab::store::node::{Node, NodeResources, StartOptions};
 use ringlab::store::protocol::layout::{Layout, MembershipChange};
-use ringlab::store::protocol::message::{Command, Input, Outcome};
+use ringlab::store::{AdminCommand, Outcome, Request};
 use ringlab::time::Instant;
 use ringlab_compat::{Cluster, key};
 use ringlab_disk::directory::Directory;
@@ -29,7 +29,7 @@ pub(crate) struct Directories {
 impl Directories {
     pub(crate) fn empty() -> Self {
         Self {
-            cluster: Cluster::start(Vec::new()),
+            cluster: Cluster::default(),
             root: TempDir::new().unwrap(),
             starts: 0,
         }
@@ -98,13 +98,13 @@ impl Directories {
         let mut change = MembershipChange::default();
         edit(&mut change);
         self.cluster
-            .submit_to(NodeId(via), Input::Admin(change.into()));
+            .admin(NodeId(via), AdminCommand::Change(change.into()));
         self.settle();
     }
 
     /// Returns the key's record, or `None` if the request fails.
-    pub(crate) fn request(&mut self, via: u32, command: Command) -> Option<Siblings> {
-        match self.cluster.request_via(NodeId(via), command).unwrap() {
+    pub(crate) fn request(&mut self, via: u32, request: Request) -> Option<Siblings> {
+        match self.cluster.request(NodeId(via), request).unwrap() {
             Outcome::Stored(answer) | Outcome::Values(answer) => Some(answer.siblings),
             _ => None,
         }
@@ -112,12 +112,13 @@ impl Directories {
 
     /// Writes without a context, and returns the resulting context.
     pub(crate) fn put(&mut self, via: u32, name: &str, value: &str) -> VersionVector {
-        self.request(via, put(name, value)).unwrap().context()
+        let put = Request::put(key(name), Value::new(value.as_bytes()).unwrap());
+        self.request(via, put).unwrap().context()
     }
 
     /// Returns the sorted values joined by commas, or `None` if the read fails.
     pub(crate) fn get(&mut self, via: u32, name: &str) -> Option<String> {
-        let record = self.request(via, Command::Get { key: key(name) })?;
+        let record = self.request(via, Request::get(key(name)))?;
         let values = record
             .values()
             .map(|value| str::from_utf8(value.bytes()).unwrap());
@@ -138,12 +139,9 @@ pub(crate) fn files(directory: impl AsRef<Path>) -> Files {
         .collect()
 }
 
-pub(crate) fn put(name: &str, value: &str) -> Command {
-    Command::Put {
-        key: key(name),
-        context: VersionVector::default(),
-        value: Value::new(value.as_bytes()).unwrap(),
-    }
+/// Reads a directory of `fixtures/`.
+pub(crate) fn fixture(path: &str) -> Files {
+    files(format!("{}/fixtures/{path}", env!("CARGO_MANIFEST_DIR")))
 }
 
 pub(crate) fn spec(id: u32) -> NodeSpec {

@@ -5,13 +5,9 @@ use std::fs;
 use ringlab::ring::NodeId;
 use ringlab::store::model::settings::{Setting, Settings};
 use ringlab::store::model::version::ClusterId;
-use ringlab::store::node::{Identity, Node, StartError, StartOptions, format};
+use ringlab::store::node::{Identity, Node, StartError, StartOptions};
 
-use crate::directories::{Directories, Files, files};
-
-fn fixture(path: &str) -> Files {
-    files(format!("{}/fixtures/{path}", env!("CARGO_MANIFEST_DIR")))
-}
+use crate::directories::{Directories, Files, files, fixture};
 
 /// Returns why the directory of node 1 is refused, and checks that it is unchanged.
 fn refusal(dirs: &mut Directories, edit: impl FnOnce(&mut StartOptions)) -> StartError {
@@ -19,10 +15,6 @@ fn refusal(dirs: &mut Directories, edit: impl FnOnce(&mut StartOptions)) -> Star
     let (before, mut options) = (files(dirs.path(1)), dirs.options(1));
     edit(&mut options);
     let error = Node::recover(&options, Settings::DEFAULT, dirs.disk(1)).unwrap_err();
-    if !matches!(error, StartError::WrongCluster { .. }) {
-        let plain = Node::open(options.node, Settings::DEFAULT, dirs.disk(1)).unwrap_err();
-        assert!(plain.to_string().ends_with(&error.to_string()), "{plain}");
-    }
     assert_eq!(files(dirs.path(1)), before);
     error
 }
@@ -71,16 +63,8 @@ fn used_directory_is_not_formatted() {
     dirs.restart(1);
     let (layout, settings) = (dirs.node(1).layout().unwrap().clone(), Settings::DEFAULT);
     let foreign = Files::from([("node".into(), b"#!/bin/sh".into())]);
-    for used in [
-        files(dirs.path(1)),
-        fixture("1719b52/node-1"),
-        foreign.clone(),
-    ] {
+    for used in [files(dirs.path(1)), fixture("1719b52/node-1"), foreign] {
         dirs.restore(1, &used);
-        assert!(format(&mut dirs.disk(1).disk, &layout).is_err());
-        if used != foreign {
-            assert!(Node::bootstrap(NodeId(1), settings, layout.clone(), dirs.disk(1)).is_err());
-        }
         let created = Node::create(&dirs.options(1), settings, layout.clone(), dirs.disk(1));
         assert!(matches!(created, Err(StartError::AlreadyUsed(_))));
         assert_eq!(files(dirs.path(1)), used);
@@ -105,19 +89,4 @@ fn v1_directories_are_adopted_only_by_their_owners() {
     dirs.stop(1);
     let identity = Identity::read(&dirs.disk(1).disk).unwrap().unwrap();
     assert_eq!(identity.cluster, Some(ClusterId(7)));
-}
-
-#[test]
-fn directories_of_each_format_keep_data_and_founding_settings() {
-    let mut dirs = Directories::create(1, &[(Setting::SiblingsMax, 17)]);
-    dirs.put(1, "cart", "tea");
-    dirs.restart(1);
-    dirs.put(1, "cart", "coffee");
-    let [v2, v3, v4] = [2, 3, 4].map(|format| fixture(&format!("directory-v{format}/node-1")));
-    for copy in [files(dirs.path(1)), v2, v3, v4] {
-        dirs.restore(1, &copy);
-        dirs.restart(1);
-        assert_eq!(dirs.node(1).settings().siblings_max, 17);
-        assert_eq!(dirs.get(1, "cart").unwrap(), "coffee,tea");
-    }
 }

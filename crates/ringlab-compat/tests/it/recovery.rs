@@ -3,7 +3,8 @@
 use ringlab::ring::NodeId;
 use ringlab::store::model::settings::{Setting, Settings};
 use ringlab::store::node::Node;
-use ringlab::store::protocol::message::{Command, Input, NodeState};
+use ringlab::store::protocol::NodeState;
+use ringlab::store::{AdminCommand, Request};
 use ringlab_compat::key;
 
 use crate::directories::{Directories, Files, files, spec};
@@ -103,7 +104,7 @@ fn leader_wiped_during_a_change_returns_after_a_takeover() {
     dirs.restart(1);
     dirs.restart(4);
     dirs.cluster
-        .submit_to(NodeId(2), Input::TakeOver([].into()));
+        .admin(NodeId(2), AdminCommand::TakeOver([].into()));
     dirs.settle();
     let node = dirs.node(1);
     assert!(node.is_storage_healthy() && node.layout().unwrap().change().is_none());
@@ -124,8 +125,8 @@ fn dead_lowest_node_is_removed() {
 fn tombstone_covers_more_actors_than_the_context_limit() {
     let mut dirs = Directories::create(3, &[(Setting::ClockPairs, 2)]);
     let [.., context] = [1, 2, 3].map(|via| dirs.put(via, "cart", "tea"));
-    let key = key("cart");
-    dirs.request(1, Command::Delete { key, context }).unwrap();
+    let delete = Request::delete(key("cart")).with_context(&context);
+    dirs.request(1, delete).unwrap();
     assert_eq!(dirs.get(2, "cart").unwrap(), "");
 }
 
@@ -163,18 +164,8 @@ fn removed_node_does_not_resurrect_a_deleted_value() {
     let (mut dirs, replica, holder) = with_stranded_hint();
     dirs.change(replica, |change| change.lost.push(NodeId(holder)));
     let cart = || key("cart");
-    let context = dirs
-        .request(replica, Command::Get { key: cart() })
-        .unwrap()
-        .context();
-    dirs.request(
-        replica,
-        Command::Delete {
-            key: cart(),
-            context,
-        },
-    )
-    .unwrap();
+    dirs.request(replica, Request::delete(cart()).replacing())
+        .unwrap();
     (0..3).for_each(|_| dirs.settle());
     assert!(dirs.node(replica).cell(&cart()).unwrap().is_empty());
     // The downtime must survive a restart that comes before the node learns of its removal.

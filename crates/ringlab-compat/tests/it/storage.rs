@@ -1,33 +1,46 @@
-//! Node directories and redb files from earlier releases open with all their data.
+//! Node directories from earlier releases open with all their data.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::path::Path;
-use std::time::Duration;
 
 use flate2::read::GzDecoder;
-use ringlab::message::Command;
-use ringlab::node::{Machine, Node};
 use ringlab::ring::NodeId;
-use ringlab::settings::{Settings, Strictness};
-use ringlab::storage::Cells;
-use ringlab::version::Siblings;
-use ringlab_compat::{Cluster, key};
-use ringlab_disk::directory::Directory;
+use ringlab::store::model::settings::{Setting, Settings, Strictness};
+use ringlab::store::model::version::Siblings;
+use ringlab::store::storage::StorageEngine;
+use ringlab::store::{Event, Node, Request};
+use ringlab_compat::key;
 use ringlab_disk::redb_cells::RedbCells;
+
+use crate::directories::{Directories, Files, files, fixture};
 
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/fixtures/1719b52");
 
-/// Opens a copy of a node's directory, since opening writes to it.
-fn open_node(scratch: &Path, id: u32) -> Node<Directory> {
-    let name = format!("node-{id}");
-    let copy = scratch.join(&name);
-    fs::create_dir(&copy).unwrap();
-    for entry in fs::read_dir(Path::new(FIXTURES).join(name)).unwrap() {
-        let entry = entry.unwrap();
-        fs::copy(entry.path(), copy.join(entry.file_name())).unwrap();
+/// Returns the files as they are, and as a crash during one more write would have left them.
+fn intact_and_torn(intact: Files) -> [Files; 2] {
+    let mut torn = intact.clone();
+    let is_log = |name: &str| name.ends_with(".log") || name.ends_with(".wal");
+    let log = torn
+        .iter_mut()
+        .rfind(|(name, _)| is_log(name.to_str().unwrap()));
+    log.unwrap().1.extend([7; 30]);
+    [intact, torn]
+}
+
+/// Returns the three directories of format 1, with no node running.
+fn v1_directories(is_torn: bool) -> Directories {
+    let mut dirs = Directories::empty();
+    for id in 1..=3 {
+        let copies = intact_and_torn(fixture(&format!("1719b52/node-{id}")));
+        dirs.restore(id, &copies[usize::from(is_torn)]);
     }
-    let disk = Directory::open(copy).unwrap();
-    Node::open(NodeId(id), Settings::DEFAULT, Machine::new(disk)).unwrap()
+    dirs
+}
+
+fn assert_no_loss(dirs: &Directories) {
+    let mut events = dirs.cluster.events.iter();
+    let loss = events.find(|event| matches!(event, Event::DataLost { .. }));
+    assert!(loss.is_none(), "{loss:?}");
 }
 
 fn values(siblings: &Siblings) -> Vec<&str> {
@@ -54,10 +67,18 @@ fn assert_contents(mut get: impl FnMut(&str) -> Siblings) {
 
 #[test]
 fn v1_directories_restore_data_settings_hints_and_pending_change() {
-    let scratch = tempfile::tempdir().unwrap();
-    let nodes = [1, 2, 3].map(|id| open_node(scratch.path(), id));
+    // The second start reads the files as the first has upgraded them.
+    for mut dirs in [false, true].map(v1_directories) {
+        assert_v1_state(&mut dirs);
+        assert_v1_state(&mut dirs);
+    }
+}
+
+fn assert_v1_state(dirs: &mut Directories) {
+    let recover = |id| Node::recover(&dirs.options(id), Settings::DEFAULT, dirs.disk(id));
+    let nodes = [1, 2, 3].map(recover).map(Result::unwrap);
     for node in &nodes {
-        assert!(node.is_well());
+        assert!(node.is_storage_healthy());
         let settings = node.settings();
         assert_eq!((settings.replication.n, settings.siblings_max), (2, 17));
         assert_eq!(settings.strictness, Strictness::Sloppy);
@@ -81,9 +102,10 @@ fn v1_directories_restore_data_settings_hints_and_pending_change() {
 
 #[test]
 fn v1_cluster_delivers_hints_and_finishes_pending_change() {
-    let scratch = tempfile::tempdir().unwrap();
-    let mut cluster = Cluster::start([1, 2, 3].map(|id| open_node(scratch.path(), id)).into());
-    cluster.advance(Duration::from_secs(120));
+    let mut dirs = v1_directories(false);
+    (1..=3).for_each(|id| dirs.restart(id));
+    (0..2).for_each(|_| dirs.settle());
+    let cluster = &dirs.cluster;
     for node in cluster.nodes.values() {
         let layout = node.layout().unwrap();
         assert!(layout.change().is_none());
@@ -98,7 +120,29 @@ fn v1_cluster_delivers_hints_and_finishes_pending_change() {
         let copies = cluster.nodes.values().filter_map(|node| node.cell(&key));
         assert_eq!(copies.filter(|copy| values(copy) == ["hinted"]).count(), 2);
     }
-    assert_contents(|name| cluster.request(Command::Get { key: key(name) }));
+    assert_contents(|name| dirs.request(1, Request::get(key(name))).unwrap());
+    assert_no_loss(&dirs);
+}
+
+#[test]
+fn directories_of_each_format_keep_data_and_founding_settings() {
+    let mut dirs = Directories::create(1, &[(Setting::SiblingsMax, 17)]);
+    dirs.put(1, "cart", "tea");
+    dirs.restart(1);
+    dirs.put(1, "cart", "coffee");
+    let [v2, v3, v4] = [2, 3, 4].map(|format| fixture(&format!("directory-v{format}/node-1")));
+    for copy in [files(dirs.path(1)), v2, v3, v4]
+        .into_iter()
+        .flat_map(intact_and_torn)
+    {
+        dirs.restore(1, &copy);
+        dirs.restart(1);
+        dirs.put(1, "cart", "milk");
+        dirs.restart(1);
+        assert_eq!(dirs.node(1).settings().siblings_max, 17);
+        assert_eq!(dirs.get(1, "cart").unwrap(), "coffee,milk,tea");
+    }
+    assert_no_loss(&dirs);
 }
 
 #[test]
