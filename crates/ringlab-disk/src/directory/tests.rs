@@ -82,19 +82,19 @@ fn corruption_error_names_file() {
         lsm.sync().unwrap();
     }
     drop(lsm);
-    let log = folder.path().join("000000000001.log");
+    let log = folder.path().join("000000000001.wal");
     let mut bytes = fs::read(&log).unwrap();
     bytes[60] ^= 4;
     fs::write(&log, bytes).unwrap();
     let error = Lsm::open(Directory::open(folder.path()).unwrap(), TINY).unwrap_err();
-    assert!(matches!(&error, LsmError::Damaged(damage) if damage.file == "000000000001.log"));
+    assert!(matches!(&error, LsmError::Damaged(damage) if damage.file == "000000000001.wal"));
     assert!(error.to_string().contains("is corrupt"), "{error}");
 }
 
 #[test]
 fn foreign_files_are_left_alone() {
     let folder = TempDir::new().unwrap();
-    let names = ["1.log", "2024.log", "7.table", "+00000000001.log"];
+    let names = ["1.log", "2024.log", "1.wal", "7.table", "+00000000001.log"];
     for name in names {
         fs::write(folder.path().join(name), name).unwrap();
     }

@@ -10,7 +10,7 @@ use std::ops::ControlFlow;
 use proptest::collection::vec;
 use proptest::prelude::*;
 
-use super::{Lsm, LsmSettings, RangeSet, SequenceNumber, StorageEngine, Work};
+use super::{Lsm, LsmSettings, RangeSet, Safeguards, SequenceNumber, StorageEngine, Work};
 use crate::property::{holds, is_broken};
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, TokenRange};
@@ -44,14 +44,10 @@ pub trait EngineFixture {
 ///
 /// ```
 /// # use ringlab_core as ringlab;
-/// use ringlab::store::storage::conformance::{LsmFixture, TINY, conforms};
+/// use ringlab::store::storage::conformance::{LsmFixture, conforms};
 /// use ringlab::store::storage::disk::MemoryDisk;
 ///
-/// conforms("lsm_conforms", 20, |_seed| LsmFixture {
-///     disk: Some(MemoryDisk::default()),
-///     settings: TINY,
-///     crash: |_| {},
-/// });
+/// conforms("lsm_conforms", 20, |_seed| LsmFixture::new(MemoryDisk::default(), |_| {}));
 /// ```
 pub fn conforms<G: EngineFixture>(test: &str, cases: u32, fixture: impl Fn(u64) -> G) {
     holds(test, cases, inputs(), |(seed, ops)| {
@@ -66,15 +62,28 @@ pub fn finds_bug<G: EngineFixture>(cases: u32, fixture: impl Fn(u64) -> G) -> bo
     })
 }
 
-/// A fixture for the LSM engine on any disk.
+/// A fixture that opens the LSM engine on any disk as a node does, with [`TINY`] settings.
 #[derive(Debug)]
 pub struct LsmFixture<D> {
     /// The disk, or `None` while the engine is open.
-    pub disk: Option<D>,
-    /// The settings to open the engine with.
-    pub settings: LsmSettings,
-    /// Simulates a power failure on the disk.
-    pub crash: fn(&mut D),
+    disk: Option<D>,
+    crash: fn(&mut D),
+    safeguards: Safeguards,
+}
+
+impl<D> LsmFixture<D> {
+    /// Creates a fixture on an empty disk. `crash` simulates a power failure on it.
+    pub const fn new(disk: D, crash: fn(&mut D)) -> Self {
+        Self {
+            disk: Some(disk),
+            crash,
+            safeguards: Safeguards {
+                watermark: None,
+                may_upgrade: true,
+                entropy: 0,
+            },
+        }
+    }
 }
 
 impl<D: Disk> EngineFixture for LsmFixture<D> {
@@ -85,17 +94,27 @@ impl<D: Disk> EngineFixture for LsmFixture<D> {
             .disk
             .take()
             .ok_or("the engine is already open, or failed to open")?;
-        Lsm::open(disk, self.settings).map_err(|error| error.to_string())
+        self.safeguards.entropy += 1;
+        let engine = Lsm::recover(disk, TINY, Some(self.safeguards), |_, _| Ok(()));
+        let mut engine = engine.map_err(|error| error.to_string())?;
+        if let Some(corruption) = engine.recovery().damaged.first() {
+            return Err(corruption.to_string());
+        }
+        engine.write_missing_key_files();
+        Ok(engine)
     }
 
     fn close(&mut self, engine: Lsm<D>) {
+        // A node saves its watermark only now and then, so a start may get that of an earlier run.
+        if !self.safeguards.entropy.is_multiple_of(3) {
+            self.safeguards.watermark = Some(engine.watermark());
+        }
         self.disk = Some(engine.into_disk());
     }
 
     fn crash(&mut self, engine: Lsm<D>) {
-        let mut disk = engine.into_disk();
-        (self.crash)(&mut disk);
-        self.disk = Some(disk);
+        self.close(engine);
+        self.disk.iter_mut().for_each(self.crash);
     }
 }
 

@@ -7,9 +7,9 @@
 //! Removing a key writes a *deletion marker*: an empty entry that hides older ones. This differs
 //! from a tombstone, which is a replicated version that the engine stores like any other.
 //!
-//! The engine of a node that `Node::create` or `Node::recover` started also *manages space*: it
-//! counts `dead_bytes`, rewrites tables to `reclaim` them, and keeps free `space` for doing so. It also
-//! keeps its `key_index` and its `counts` on disk, so that a start need not read every record.
+//! The engine also *manages space*: it counts `dead_bytes`, rewrites tables to `reclaim` them, and keeps
+//! free `space` for doing so. It keeps its `key_index` and its `counts` on disk, so that a start need not
+//! read every record.
 
 mod settings;
 mod error;

@@ -23,11 +23,7 @@ impl EngineFixture for MemoryFixture {
 }
 
 fn lsm(_seed: u64) -> LsmFixture<MemoryDisk> {
-    LsmFixture {
-        disk: Some(MemoryDisk::default()),
-        settings: TINY,
-        crash: |_| {},
-    }
+    LsmFixture::new(MemoryDisk::default(), |_| {})
 }
 
 #[test]

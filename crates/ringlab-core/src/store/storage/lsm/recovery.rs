@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::codec::{Malformed, Reader};
 use crate::ring::TokenRange;
-use crate::ring::hash::Token;
+use crate::ring::hash::{Token, token};
 use crate::sorted::SortedSet;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
@@ -58,8 +58,20 @@ pub(crate) struct Safeguards {
     pub(crate) entropy: u64,
 }
 
+impl Safeguards {
+    /// Returns the safeguards of a store that no node keeps a watermark for. Every start writes a
+    /// different manifest, which takes the place of a random number.
+    fn without_node(disk: &impl Disk) -> Self {
+        Self {
+            watermark: None,
+            may_upgrade: true,
+            entropy: token(&disk.read_all(MANIFEST).unwrap_or_default()).0,
+        }
+    }
+}
+
 impl<D: Disk> Lsm<D> {
-    /// Opens the store on `disk`, or creates one if there is none.
+    /// Opens the store on `disk` as a node does, or creates one if there is none.
     ///
     /// # Errors
     ///
@@ -68,10 +80,11 @@ impl<D: Disk> Lsm<D> {
     ///   succeed.
     /// - [`LsmError::Disk`] if a disk operation fails.
     pub fn open(disk: D, settings: LsmSettings) -> Result<Self, LsmError> {
+        let safeguards = Safeguards::without_node(&disk);
         open(
             disk,
             settings,
-            None,
+            Some(safeguards),
             &mut |damaged, _| match damaged.first() {
                 Some(corruption) => Err(corruption.clone().into()),
                 None => Ok(()),
@@ -99,7 +112,8 @@ impl<D: Disk> Lsm<D> {
         settings: LsmSettings,
         on_corruption: impl FnOnce(&[Corruption], &mut D) -> Result<(), DiskError>,
     ) -> Result<Self, LsmError> {
-        Self::recover(disk, settings, None, on_corruption)
+        let safeguards = Safeguards::without_node(&disk);
+        Self::recover(disk, settings, Some(safeguards), on_corruption)
     }
 
     /// Opens the store like [`salvage`](Self::salvage). With `safeguards`, it also notices that the

@@ -243,7 +243,7 @@ fn overwrites_keep_log_bounded() {
         settle(&mut lsm);
     }
     let names = lsm.disk.list().unwrap();
-    let logs = names.iter().filter(|name| name.ends_with(".log"));
+    let logs = names.iter().filter(|name| name.ends_with(".wal"));
     let bytes: u64 = logs.map(|log| lsm.disk.length(log).unwrap()).sum();
     let most = LOG_SIZE_FACTOR_MAX * settings.memtable_bytes + 2 * settings.log_segment_bytes;
     assert!(bytes <= most, "{bytes} bytes");
@@ -341,7 +341,7 @@ fn limits_segment_count() {
         lsm.put(&key, &Siblings::preloaded(value.clone())).unwrap();
     }
     let names = lsm.disk.list().unwrap();
-    let segments = names.iter().filter(|name| name.ends_with(".log")).count() as u64;
+    let segments = names.iter().filter(|name| name.ends_with(".wal")).count() as u64;
     assert_eq!(segments, SEGMENTS_MAX + 1);
     // The active segment stays bounded even if the memtable does not grow.
     let key = Key::new(b"left-pad").unwrap();

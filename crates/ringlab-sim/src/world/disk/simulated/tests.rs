@@ -28,11 +28,7 @@ fn disk(faults: DiskFaults, seed: u64) -> SimulatedDisk {
 }
 
 fn fixture(seed: u64, faults: DiskFaults) -> LsmFixture<SimulatedDisk> {
-    LsmFixture {
-        disk: Some(disk(faults, seed)),
-        settings: TINY,
-        crash: SimulatedDisk::crash,
-    }
+    LsmFixture::new(disk(faults, seed), SimulatedDisk::crash)
 }
 
 #[test]

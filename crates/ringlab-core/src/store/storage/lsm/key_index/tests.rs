@@ -202,15 +202,24 @@ fn a_restart_takes_the_counts_from_disk_and_keeps_no_flushed_key_in_memory() {
 #[test]
 #[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn an_earlier_release_may_change_the_tables() {
-    let mut old = Lsm::open(filled(5_000).into_disk(), LsmSettings::SMALL).unwrap();
-    (5_000..10_000).for_each(|number| put(&mut old, &numbered(number), 200));
-    settle(&mut old);
+    let mut engine = filled(5_000);
+    let before = engine.disk.clone();
+    (5_000..10_000).for_each(|number| put(&mut engine, &numbered(number), 200));
+    settle(&mut engine);
+    engine.sync().unwrap();
+    // A release without key files and counts leaves them as they were.
+    let is_derived = |name: &String| name.ends_with(KEYS_SUFFIX) || name == "counts";
+    let mut disk = engine.into_disk();
+    for name in disk.list().unwrap().into_iter().filter(is_derived) {
+        disk.delete(&name).unwrap();
+    }
+    for name in before.list().unwrap().into_iter().filter(is_derived) {
+        disk.create(&name).unwrap();
+        disk.append(&name, &before.read_all(&name).unwrap())
+            .unwrap();
+    }
     let expected = Vec::from_iter((0..10_000).map(numbered));
-    assert_eq!(
-        list(&old, KeyRange::default(), u64::MAX).unwrap().0,
-        expected
-    );
-    let engine = restart(old);
+    let engine = open(disk, LsmSettings::SMALL);
     assert_eq!(engine.known_load(), None);
     assert_eq!(
         list(&engine, KeyRange::default(), u64::MAX).unwrap().0,

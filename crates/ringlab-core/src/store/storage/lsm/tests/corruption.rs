@@ -3,6 +3,9 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+use std::cell::RefCell;
+use std::rc::Rc;
+
 use super::*;
 use crate::store::storage::disk::checksum::{Address, checksum};
 use crate::store::storage::disk::{DiskError, Operation};
@@ -366,33 +369,22 @@ fn failed_sync_stops_engine() {
     assert_eq!(lsm.get(&key(0)).unwrap().as_deref(), Some(&record(5)));
 }
 
-/// Most disks detect corruption themselves and report it as a failed read.
+/// A read may fail only for now, so opening drops nothing.
 #[test]
-fn treats_read_error_as_corruption() {
+fn failed_read_loses_nothing() {
     let (lsm, state) = settled();
     let disk = lsm.into_disk();
     let name = largest_file(&disk, ".table");
     for at in [0, disk.length(&name).unwrap() - 1] {
-        let disk = FaultyDisk {
+        let shared = Rc::new(RefCell::new(FaultyDisk {
             disk: disk.clone(),
             unreadable: Some((name.clone(), at)),
             ..FaultyDisk::default()
-        };
-        let mut lost = RangeSet::default();
-        let salvaged = Lsm::salvage(disk, TINY, |damaged, _| {
-            lost = damaged.iter().map(|corruption| corruption.range).collect();
-            Ok(())
-        });
-        let mut lsm = salvaged.unwrap();
-        for corruption in lsm.scrub().unwrap() {
-            lost = lost.union(&corruption.range.into());
-            lsm.drop_corrupt_blocks(&corruption.file, &lost).unwrap();
-        }
-        assert!(!lost.is_empty());
-        let remaining = content(&lsm).unwrap();
-        let is_accounted_for =
-            |(key, record)| remaining.get(key) == Some(record) || lost.contains(key.token());
-        assert!(state.iter().all(is_accounted_for));
+        }));
+        let opened = Lsm::salvage(shared.clone(), TINY, |damaged, _| panic!("{damaged:?}"));
+        assert!(opened.and_then(|lsm| content(&lsm)).is_err());
+        shared.borrow_mut().unreadable = None;
+        assert_eq!(content(&Lsm::open(shared, TINY).unwrap()).unwrap(), state);
     }
 }
 

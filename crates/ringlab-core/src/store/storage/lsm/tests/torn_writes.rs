@@ -4,6 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
+use crate::store::storage::disk::log::segment::Segment;
 
 /// Builds a log with 10 synced writes followed by 10 unsynced ones, all appended to the file.
 ///
@@ -16,8 +17,18 @@ fn log() -> (MemoryDisk, String, usize, Vec<Content>) {
     states.extend(write(&mut lsm, 10..20).into_iter().skip(1));
     lsm.log.write_out(&mut lsm.disk).unwrap();
     let disk = lsm.into_disk();
-    let name = largest_file(&disk, ".log");
+    let name = largest_file(&disk, ".wal");
     (disk, name, synced, states)
+}
+
+/// Opens the store as a node does that has saved `watermark`.
+fn recover(disk: MemoryDisk, watermark: LogPosition) -> Lsm<MemoryDisk> {
+    let safeguards = Safeguards {
+        watermark: Some(watermark),
+        may_upgrade: true,
+        entropy: 1,
+    };
+    Lsm::recover(disk, LOG_ONLY, Some(safeguards), |_, _| Ok(())).unwrap()
 }
 
 /// Returns the number of writes that `content` reflects, or `None` if it matches no prefix.
@@ -30,6 +41,10 @@ fn synced_writes_survive_torn_tail() {
     let (disk, name, synced, states) = log();
     let mut disk = disk;
     let bytes = disk.file_mut(&name).unwrap().clone();
+    let watermark = LogPosition {
+        segment: WAL.number_of(&name).unwrap(),
+        offset: synced as u64,
+    };
     let mut found = std::collections::BTreeSet::new();
     for end in synced..=bytes.len() {
         for hole in [None, Some(synced), Some((synced + end) / 2)] {
@@ -40,7 +55,10 @@ fn synced_writes_survive_torn_tail() {
                 let hole = hole..end.min(hole + 50);
                 file[hole].fill(0);
             }
-            let lsm = Lsm::open(disk, LOG_ONLY).unwrap();
+            // The log may have been preallocated.
+            file.resize(end + end % 2 * 100, 0);
+            let lsm = recover(disk, watermark);
+            assert_eq!(lsm.recovery().damaged, [], "cut at {end}, hole {hole:?}");
             let writes = writes(&content(&lsm).unwrap(), &states).expect("a prefix was recovered");
             assert!(
                 writes >= 10,
@@ -100,26 +118,29 @@ fn detects_missing_and_truncated_segments() {
     let mut lsm = Lsm::open(MemoryDisk::default(), settings).unwrap();
     write(&mut lsm, 0..100);
     lsm.sync().unwrap();
+    let (format, watermark) = (lsm.log_format, lsm.watermark());
     let disk = lsm.into_disk();
     let logs: Vec<String> = disk
         .list()
         .unwrap()
         .into_iter()
-        .filter(|n| n.ends_with(".log"))
+        .filter(|n| n.ends_with(".wal"))
         .collect();
     assert!(logs.len() > 3, "{logs:?}");
-    for name in &logs[..logs.len() - 1] {
+    for name in &logs {
         let mut missing = disk.clone();
         missing.delete(name).unwrap();
         let mut short = disk.clone();
         let file = short.file_mut(name).unwrap();
         // Truncate at a record boundary, which leaves no torn record to detect.
-        let segment =
-            log::segment::Segment::read(&disk, WAL_V1, WAL_V1.number_of(name).unwrap()).unwrap();
+        let segment = Segment::read(&disk, format, format.number_of(name).unwrap()).unwrap();
         file.truncate(*segment.offsets().last().unwrap());
         for disk in [missing, short] {
-            let error = Lsm::open(disk, settings).unwrap_err();
-            assert!(matches!(&error, LsmError::Damaged(corruption) if corruption.file == *name));
+            let lsm = recover(disk.clone(), watermark);
+            assert_eq!(lsm.recovery().damaged[0].file, *name);
+            // Only the watermark shows that the end of the log is gone.
+            let is_last = Some(name) == logs.last();
+            assert_eq!(Lsm::open(disk, settings).is_ok(), is_last);
         }
     }
 }
