@@ -165,9 +165,5 @@ impl<'a> Reader<'a> {
     }
 }
 
-// Released names, kept for compatibility.
-#[cfg_attr(not(semver_checks), doc(hidden))]
-pub use self::write_varint as write_number;
-
 #[cfg(test)]
 mod tests;

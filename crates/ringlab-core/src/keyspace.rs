@@ -269,7 +269,3 @@ impl Iterator for Rows {
 }
 
 impl ExactSizeIterator for Rows {}
-
-// Released names, kept for compatibility.
-#[cfg_attr(not(semver_checks), doc(hidden))]
-pub use self::Imbalance as Unevenness;

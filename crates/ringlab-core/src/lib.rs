@@ -1,5 +1,4 @@
 #![doc = include_str!("../README.md")]
-#![doc(test(attr(deny(deprecated))))]
 
 #[cfg(feature = "store")]
 pub mod cluster;
@@ -12,7 +11,6 @@ pub mod keyspace;
 pub mod codec;
 pub mod sorted;
 pub mod time;
-mod compat;
 
 #[cfg(any(test, feature = "testing"))]
 pub mod property;

@@ -313,7 +313,3 @@ impl<K, V> DoubleEndedIterator for Iter<'_, K, V> {
 }
 
 impl<K, V> ExactSizeIterator for Iter<'_, K, V> {}
-
-// Released names, kept for compatibility.
-#[cfg_attr(not(semver_checks), doc(hidden))]
-pub use crate::compat::long::{LongMap, LongSet};

@@ -151,10 +151,3 @@ impl Clone for Box<dyn Placement> {
         self.as_ref().boxed()
     }
 }
-
-// Released names, kept for compatibility.
-#[cfg_attr(not(semver_checks), doc(hidden))]
-pub use self::{
-    MaglevTable as Turns, ModuloTable as Count, MultiProbeTable as Probes,
-    RendezvousTable as Scores, SystemTable as Placed,
-};

@@ -17,6 +17,3 @@ pub mod engine;
 pub mod lab;
 pub mod scenario;
 pub mod campaign;
-mod compat;
-
-pub use compat::*;

@@ -182,9 +182,5 @@ fn rewritten(text: &str, outputs: &[Vec<String>]) -> String {
     out
 }
 
-// Released names, kept for compatibility.
-#[cfg_attr(not(semver_checks), doc(hidden))]
-pub use self::ScenarioResult as Shown;
-
 #[cfg(test)]
 mod tests;

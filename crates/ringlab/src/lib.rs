@@ -72,11 +72,6 @@
 //! [`Disk`](store::storage::disk::Disk) trait. The same code therefore runs natively, in a browser,
 //! and in a simulator that can replay any failure from its seed.
 
-#![doc(test(attr(deny(deprecated))))]
-
-mod compat;
-
-pub use compat::*;
 #[doc(inline)]
 pub use ringlab_core::{
     Cluster, ClusterBuilder, HashRing, HashRingBuilder, NamedMove, NamedMovement, Node, kv,

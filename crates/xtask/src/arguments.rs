@@ -35,8 +35,6 @@ pub(crate) enum Task {
     Sim { rest: Vec<OsString> },
     /// Run fuzz targets.
     Fuzz { rest: Vec<OsString> },
-    /// Compare the public API with an earlier revision.
-    Semver { rest: Vec<OsString> },
     /// Build and try everything that a release publishes.
     Release { channel: Channel },
     /// Build the release archive.
@@ -74,9 +72,6 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Task, Failure> {
             rest: rest(&mut parser)?,
         }),
         "fuzz" => Ok(Task::Fuzz {
-            rest: rest(&mut parser)?,
-        }),
-        "semver" => Ok(Task::Semver {
             rest: rest(&mut parser)?,
         }),
         "release" => with_flag(parser, "for-registry", |is_for_registry| Task::Release {
@@ -146,7 +141,6 @@ Usage: cargo xtask TASK
       --conditional         Add conditional writes and expiry, which every fourth seed has
   sim --check FILE        Check an exported history
   fuzz [TARGET...]        Fuzz the parsers; --minutes M sets the time per target
-  semver [REVISION]       Check the public Rust API against the last release, or REVISION
   release                 Build the archive, npm tarballs and crates in target/dist/, and try each
       --for-registry        Also build the npm tarballs to publish, in target/dist/registry/
   dist                    Build only the archive, without profile-guided optimization

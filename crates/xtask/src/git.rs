@@ -1,6 +1,5 @@
 //! Lists, hashes and searches the files of the working tree with Git.
 
-use std::ffi::OsStr;
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -63,13 +62,6 @@ pub(crate) fn matches(
     // The status is 1 if nothing matches.
     let text = stdout(&mut git, &[0, 1])?;
     Ok(text.lines().map(String::from).collect())
-}
-
-/// Returns whether `revision` has `path`.
-pub(crate) fn has_path(checkout: &Checkout, revision: &OsStr, path: &str) -> Result<bool, Failure> {
-    let mut git = checkout.command("git");
-    git.arg("ls-tree").arg(revision).args(["--", path]);
-    Ok(!stdout(&mut git, &[0])?.is_empty())
 }
 
 fn stdout(git: &mut Command, expected_statuses: &[i32]) -> Result<String, Failure> {

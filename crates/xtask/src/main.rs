@@ -27,7 +27,6 @@ mod release;
 mod release_check;
 mod remap;
 mod runner;
-mod semver;
 mod serve;
 mod services;
 mod sim;
@@ -77,7 +76,6 @@ fn main() -> ExitCode {
         Ok(Task::Bench { rest }) => bench::run(&checkout, &rest).map(|()| true),
         Ok(Task::Sim { rest }) => sim::run(&checkout, &rest),
         Ok(Task::Fuzz { rest }) => fuzz::run(&checkout, &rest),
-        Ok(Task::Semver { rest }) => semver::run(&checkout, &rest).map(|()| true),
         Ok(Task::Dist) => dist::build(&checkout, Optimization::Release).map(|_| true),
         Ok(Task::Release { channel }) => {
             release::run(&checkout, Profile::Release, channel).map(runner::conclude)

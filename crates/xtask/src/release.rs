@@ -12,7 +12,7 @@ use crate::tier::Tier;
 use crate::{VERSION, apt, browser, dist, files, git, node, stamp, tidy};
 
 /// The crates that are published as libraries.
-pub(crate) const LIBRARIES: [&str; 10] = [
+const LIBRARIES: [&str; 10] = [
     "ringlab",
     "ringlab-client",
     "ringlab-core",

@@ -12,7 +12,7 @@ use crate::profile::Profile;
 use crate::tally::Tally;
 use crate::tier::Tier::{self, Ci, Default, Nightly, Release};
 use crate::{
-    binary, checks, dashboard, native, node, other_browsers, platforms, rehearsals, release, semver,
+    binary, checks, dashboard, native, node, other_browsers, platforms, rehearsals, release,
 };
 
 /// A test step. Steps are independent, so each can run alone and builds whatever it lacks.
@@ -175,8 +175,6 @@ pub(crate) const STEPS: &[Step] = &[
 
     Step::new("platforms", Release, "type checks for macOS and Windows",
         platforms::type_check).in_background().reads(Sources::Shared),
-    Step::new("semver", Release, "the public Rust API against the last release",
-        |checkout| single(semver::run(checkout, &[]))).in_background().reads(Sources::Shared),
     Step::new("wasm-all", Release, "the tests of every portable library as wasm32 in Node, without the slow ones",
         checks::wasm_all).reads(sources::SIMULATOR),
     Step::new("bindings-web", Release, "the tests of `bindings`, in Chromium",

@@ -18,7 +18,6 @@ pub(crate) const WASM_BINDGEN: &str = "0.2.130";
 pub(crate) const MANIFEST: &str = "crates/xtask/tools/Cargo.toml";
 const CARGO_ABOUT: &str = "0.9.3";
 const CARGO_FUZZ: &str = "0.13.2";
-const CARGO_SEMVER_CHECKS: &str = "0.51.0";
 pub(crate) const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
 /// Installs the wasm32 standard library.
@@ -151,18 +150,6 @@ pub(crate) fn cargo_fuzz(checkout: &Checkout) -> Result<(), Failure> {
     }
     let package = format!("cargo-fuzz@{CARGO_FUZZ}");
     installing(&format!("cargo-fuzz {CARGO_FUZZ}"), "1 minute", || {
-        install(checkout, &["--locked", &package])
-    })
-}
-
-/// Installs cargo-semver-checks.
-pub(crate) fn cargo_semver_checks(checkout: &Checkout) -> Result<(), Failure> {
-    if has_version(checkout, "cargo-semver-checks", CARGO_SEMVER_CHECKS) {
-        return Ok(());
-    }
-    let package = format!("cargo-semver-checks@{CARGO_SEMVER_CHECKS}");
-    let name = format!("cargo-semver-checks {CARGO_SEMVER_CHECKS}");
-    installing(&name, "5 minutes", || {
         install(checkout, &["--locked", &package])
     })
 }

@@ -1,13 +1,13 @@
 //! Links and exported histories from earlier releases open with all their data.
 
-use ringlab::settings::Setting;
-use ringlab_sim::chronicle::Chronicle;
-use ringlab_sim::judge::judge;
-use ringlab_sim::situation::{KeySource, Population, Shape, Situation};
+use ringlab::store::model::settings::Setting;
+use ringlab_sim::campaign::history_checker::check_history;
+use ringlab_sim::campaign::operation_history::OperationHistory;
+use ringlab_sim::spec::{ClusterSpec, DatasetSpec, KeySource, Shape};
 
 /// Opens a link and checks the contents that both format versions share.
-fn open_link(fragment: &str) -> Situation {
-    let spec = Situation::from_fragment(fragment.trim_end()).unwrap();
+fn open_link(fragment: &str) -> ClusterSpec {
+    let spec = ClusterSpec::from_fragment(fragment.trim_end()).unwrap();
     assert_eq!((spec.seed, spec.nodes.len(), spec.next_id), (42, 7, 9));
     assert_eq!(spec.nodes[0].name, "cache-é".parse().unwrap());
     assert_eq!(spec.nodes[0].weight.thousandths(), 2_500);
@@ -18,12 +18,12 @@ fn open_link(fragment: &str) -> Situation {
         quorum.map(|setting| spec.settings.get(setting)),
         [5, 2, 4, 1]
     );
-    let population = Population {
+    let dataset = DatasetSpec {
         shape: Shape::Zipf { exponent: 1_100 },
         keys: 1_000,
         seed: 7,
     };
-    assert_eq!(spec.keys, KeySource::Generated(population));
+    assert_eq!(spec.keys, KeySource::Generated(dataset));
     assert_eq!(
         spec.writes,
         [
@@ -48,7 +48,7 @@ fn v2_link_opens() {
 #[test]
 fn v1_history_round_trips_and_passes_checker() {
     let text = include_str!("../../fixtures/1719b52/history.jsonl");
-    let history = Chronicle::read(text).unwrap();
+    let history = OperationHistory::read(text).unwrap();
     assert_eq!(history.write().unwrap(), text);
-    assert!(judge(&history).is_empty());
+    assert!(check_history(&history).is_empty());
 }

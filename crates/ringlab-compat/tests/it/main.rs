@@ -1,6 +1,5 @@
-//! Compatibility with released APIs and data formats, and data safety on real directories.
+//! Compatibility with released data formats, and data safety on real directories.
 
-#![allow(deprecated, reason = "exercises the released API")]
 #![expect(clippy::unwrap_used, reason = "test helpers may panic")]
 
 mod corruption;
@@ -9,5 +8,4 @@ mod exports;
 mod identity;
 mod links;
 mod recovery;
-mod released_paths;
 mod storage;

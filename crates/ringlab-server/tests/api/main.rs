@@ -16,7 +16,6 @@ mod backup;
 mod recovery;
 mod storage;
 mod formats;
-mod released_paths;
 mod access;
 mod cors;
 mod limits;

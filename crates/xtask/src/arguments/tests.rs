@@ -51,8 +51,8 @@ fn a_group_selects_its_steps_and_its_build() {
 
 #[test]
 fn the_release_check_takes_steps_and_options() {
-    let line = ["release-check", "--again", "semver", "--minutes=1.5"];
-    assert_eq!(steps(&line), ["semver"]);
+    let line = ["release-check", "--again", "platforms", "--minutes=1.5"];
+    assert_eq!(steps(&line), ["platforms"]);
     let expected = release_check::Options {
         again: true,
         time_limit: Some(Duration::from_secs(90)),

@@ -14,8 +14,6 @@ const CRATES: &[(&str, &[&str])] = &[
         &[
             "time",
             "codec",
-            // Released as part of `sorted`, which re-exports it.
-            "compat::long",
             "sorted",
             "property",
             "ring",
@@ -35,10 +33,9 @@ const CRATES: &[(&str, &[&str])] = &[
             "store",
             "kv",
             "cluster",
-            "compat",
         ],
     ),
-    ("crates/ringlab-plan/src/", &["placement", "plan", "compat"]),
+    ("crates/ringlab-plan/src/", &["placement", "plan"]),
     (
         "crates/ringlab-sim/src/",
         &[
@@ -51,7 +48,6 @@ const CRATES: &[(&str, &[&str])] = &[
             "campaign::run",
             "campaign::shrink",
             "scenario",
-            "compat",
         ],
     ),
     (
