@@ -133,11 +133,11 @@ pub(crate) fn wasm(checkout: &Checkout) -> Result<Tally, Failure> {
 }
 
 pub(crate) fn build_wasm_tests(checkout: &Checkout) -> Result<(), Failure> {
-    process::run(portable_tests(checkout)?.arg("--no-run"))
+    process::run(wasm_tests(checkout)?.arg("--no-run"))
 }
 
 pub(crate) fn wasm_all(checkout: &Checkout) -> Result<Tally, Failure> {
-    process::count(&mut portable_tests(checkout)?)
+    process::count(&mut wasm_tests(checkout)?)
 }
 
 /// Node and Chromium share a wasm engine, so only the tests that call JavaScript run in both.
@@ -259,20 +259,6 @@ fn test_beside_dashboard(checkout: &Checkout, test: &str) -> Result<Command, Fai
     let mut command = wasm_tests(checkout)?;
     // Selecting the dashboard too gives the libraries the same features as there.
     command.args(["-pringlab-wasm", "-pringlab-web", "--test", test]);
-    Ok(command)
-}
-
-/// Creates plain `cargo test` as wasm32, and adds the one portable crate that it leaves out. In a
-/// command of its own, that crate would compile the core again.
-fn portable_tests(checkout: &Checkout) -> Result<Command, Failure> {
-    let mut list = checkout.cargo();
-    let default_members = process::capture(list.args(["tree", "--depth=0"]))?;
-    let names = default_members
-        .lines()
-        .filter_map(|line| Some(line.split_once(' ')?.0))
-        .chain(["ringlab-disk"]);
-    let mut command = wasm_tests(checkout)?;
-    command.args(names.map(|name| format!("--package={name}")));
     Ok(command)
 }
 

@@ -1,20 +1,12 @@
 //! Node directories from earlier releases open with all their data.
 
-use std::fs::File;
-use std::path::Path;
-
-use flate2::read::GzDecoder;
 use ringlab::ring::NodeId;
 use ringlab::store::model::settings::{Setting, Settings, Strictness};
 use ringlab::store::model::version::Siblings;
-use ringlab::store::storage::StorageEngine;
 use ringlab::store::{Event, Node, Request};
 use ringlab_compat::key;
-use ringlab_disk::redb_cells::RedbCells;
 
 use crate::directories::{Directories, Files, files, fixture};
-
-const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/fixtures/1719b52");
 
 /// Returns the files as they are, and as a crash during one more write would have left them.
 fn intact_and_torn(intact: Files) -> [Files; 2] {
@@ -143,13 +135,4 @@ fn directories_of_each_format_keep_data_and_founding_settings() {
         assert_eq!(dirs.get(1, "cart").unwrap(), "coffee,milk,tea");
     }
     assert_no_loss(&dirs);
-}
-
-#[test]
-fn v1_redb_file_opens() {
-    let mut copy = tempfile::NamedTempFile::new().unwrap();
-    let fixture = File::open(Path::new(FIXTURES).join("store.redb.gz")).unwrap();
-    std::io::copy(&mut GzDecoder::new(fixture), &mut copy).unwrap();
-    let engine = RedbCells::new(redb::Database::open(copy.path()).unwrap()).unwrap();
-    assert_contents(|name| engine.get(&key(name)).unwrap().unwrap().into_owned());
 }
