@@ -22,6 +22,10 @@ const CONVERSATION_2: &[u8] = include_bytes!("../fixtures/v2-conversation.bin");
 /// Packets of each kind that f2e16b7a processes exchanged at level 3.
 const CONVERSATION_3: &[u8] = include_bytes!("../fixtures/v3-conversation.bin");
 
+/// Packets of each kind that 1.1.0 processes exchanged at level 4, and how each one's `Debug` starts.
+const CONVERSATION_4: &[u8] = include_bytes!("../fixtures/v4-conversation.bin");
+const CONVERSATION_4_KINDS: &str = include_str!("../fixtures/v4-conversation.txt");
+
 /// A report with the details that 0.3.0 added to level 3.
 const REPORT_0_3_0: &[u8] = include_bytes!("../fixtures/0.3.0-report.bin");
 
@@ -133,6 +137,25 @@ fn a_recorded_conversation_is_understood_and_could_be_repeated_at_level_3() {
         let has_parts = |text: &String| parts.iter().all(|part| text.contains(part));
         assert!(decoded.iter().any(has_parts), "{parts:?}");
     }
+}
+
+/// Repeating the bytes would not show that a variant has taken the number of another.
+#[test]
+fn a_recorded_conversation_is_understood_and_could_be_repeated_at_level_4() {
+    let (mut rest, mut has_fencing_token) = (CONVERSATION_4, false);
+    for kind in CONVERSATION_4_KINDS.lines() {
+        let (packet, length) = Packet::decode(rest).unwrap().unwrap();
+        let text = format!("{packet:?}");
+        assert!(text.starts_with(kind), "expected {kind}, found {text}");
+        assert_eq!(
+            encode_for(Level::V4, packet).unwrap(),
+            rest[..length],
+            "{text}"
+        );
+        has_fencing_token |= text.contains("epoch: 1799176767");
+        rest = &rest[length..];
+    }
+    assert!(rest.is_empty() && has_fencing_token);
 }
 
 #[test]
