@@ -3,7 +3,7 @@
 use std::fs;
 
 use ringlab::ring::NodeId;
-use ringlab::store::model::settings::{Setting, Settings};
+use ringlab::store::model::settings::Settings;
 use ringlab::store::model::version::ClusterId;
 use ringlab::store::node::{Identity, Node, StartError, StartOptions};
 

@@ -209,7 +209,7 @@ fn writes_share_the_work_when_no_timer_fires() {
     );
     assert_eq!(
         lsm.disk_mut().list().unwrap().len(),
-        3,
-        "a manifest, a table and a log"
+        5,
+        "a manifest, a log, the counts, and a table with its key file"
     );
 }

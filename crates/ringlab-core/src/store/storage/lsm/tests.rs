@@ -105,8 +105,9 @@ fn work_respects_budget_and_compacts() {
     while lsm.work(100).unwrap() == Work::More {
         steps += 1;
     }
+    // The table is read once more, to make its key file.
     assert!(
-        bytes / 200 < steps && steps < bytes / 100 + 10,
+        bytes / 100 < steps && steps < 2 * bytes / 100 + 10,
         "{steps} steps for {bytes} bytes"
     );
     let (lsm, _) = settled();

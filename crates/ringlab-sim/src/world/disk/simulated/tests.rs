@@ -61,16 +61,12 @@ fn abandoning_flush_frees_space() {
     }
     lsm.sync().unwrap();
     lsm.set_settings(TINY).unwrap();
-    let used = |lsm: &mut Lsm<SimulatedDisk>| {
-        let bytes = lsm.disk_mut().files().map(|(_, bytes)| bytes as u64);
-        bytes.sum::<u64>()
-    };
-    let before = used(&mut lsm);
-    while used(&mut lsm) < before + 200_000 {
+    let is_large_table = |(name, bytes): (&str, usize)| name.ends_with(".table") && bytes > 200_000;
+    while !lsm.disk().files().any(is_large_table) {
         assert_eq!(lsm.work(10_000).unwrap(), Work::More);
     }
     let mut faults = DiskFaults::NONE;
-    faults.capacity_bytes = used(&mut lsm);
+    faults.capacity_bytes = lsm.disk().used_bytes();
     lsm.disk_mut().set_faults(faults);
     lsm.put(&key(0), &value(100_000)).unwrap();
     assert_eq!(lsm.sync().unwrap_err(), LsmError::Disk(DiskError::Full));
