@@ -493,7 +493,7 @@ export class Client {
   async #replace(write, { siblings, context, etag }, options) {
     const exists = Boolean(siblings?.length);
     if (exists && etag === undefined) {
-      const message = 'the response had no ETag; upgrade the server, or let your proxy pass that header';
+      const message = 'the response had no ETag; let your proxy pass the header Ringlab-ETag';
       return { error: { code: 'bad_response', message, mayBeStored: false } };
     }
     const [result] = await this.#sender.execute(

@@ -33,8 +33,6 @@ const WATCH_KEYS_MAX = 1000;
 const WATCH_WAIT_MS = 10_000;
 /** How often a tab asks for changes while it may not hold a connection. */
 const SHORT_POLL_INTERVAL_MS = 500;
-/** How long writes go in batches to a server that has turned out to be of an older release. */
-const BATCHES_ONLY_MS = 60_000;
 
 /** @implements {Transport} */
 export class HttpTransport {
@@ -44,8 +42,6 @@ export class HttpTransport {
   #urls;
   #authorization;
   #fetch;
-  /** @type {number[]} For each address. */
-  #batchesOnlyUntil = [];
   /** @type {WeakMap<Operation, string>} The request ids that no server has answered, by the first operation of their request. */
   #unansweredIds = new WeakMap();
 
@@ -71,13 +67,7 @@ export class HttpTransport {
     if (isRead) return this.#send(alone ?? batchExchange(operations, request), request);
     // A stream prevents a resend only if it has content, which a batch always has.
     const needsBody = STREAMS_WRITES && !first.value?.length;
-    if (alone && !needsBody && !(this.now() < this.#batchesOnlyUntil[request.address])) {
-      const outcome = await this.#write(first, alone, request);
-      if (Array.isArray(outcome) || outcome.error.code !== 'method_not_allowed') return outcome;
-      this.#batchesOnlyUntil[request.address] = this.now() + BATCHES_ONLY_MS;
-      if (request.signal?.aborted) return { error: aborted(request.signal, false) };
-    }
-    return this.#write(first, batchExchange(operations, request), request);
+    return this.#write(first, alone && !needsBody ? alone : batchExchange(operations, request), request);
   }
 
   /** @type {Transport['list']} */

@@ -9,12 +9,10 @@ import { ClientError, requestError } from './errors.mjs';
 export const PAGE_LIMIT = 100;
 /** The default number of keys in one request of a listing. */
 export const PAGE_SIZE = 1000;
-/** What an older server, or a gateway over its limit, answers when it is asked for an order. */
-const NO_ORDER_CODES = ['unsupported', 'bad_request'];
 
 /**
- * Gives the keys of each page, with their values if the query asks for them. They come in byte order, unless the server
- * refuses that and nothing depends on it.
+ * Gives the keys of each page, with their values if the query asks for them. They come in byte order, unless a gateway
+ * cannot sort that many and nothing depends on it.
  * @param {string} method The one to name in an error.
  * @param {Omit<ListQuery, 'limit' | 'ordered'>} query
  * @param {ListOptions} options
@@ -30,7 +28,7 @@ export async function* pages(method, query, { limit: remaining = Infinity, pageS
   while (remaining > 0) {
     const page = await send({ ...query, ordered, limit: Math.min(pageSize, remaining), cursor });
     if (page.error) {
-      if (needsOrder || !ordered || !NO_ORDER_CODES.includes(page.error.code))
+      if (needsOrder || !ordered || page.error.code !== 'unsupported')
         throw requestError(method, query.prefix, page.error);
       [ordered, cursor] = [false, undefined];
       continue;

@@ -113,7 +113,6 @@ export function watchExchange(keys, waitMs) {
  * @returns {Exchange<Page>}
  */
 export function listExchange({ prefix, start, end, reverse, ordered, values, limit, cursor }, { r }) {
-  // A server of an older release refuses these parameters, so only those in use are sent.
   const options = {
     start: start && escape(start),
     end: end && escape(end),
@@ -191,9 +190,8 @@ function parseRead({ status, headers }, body) {
 
 /** @param {Headers} headers */
 function versionOf(headers) {
-  // A proxy that compresses a response weakens its ETag or adds a suffix. Older servers send no copy of it.
-  const etag = headers.get('ringlab-etag') ?? headers.get('etag')?.replace(/^W\/|-(gzip|br|deflate|zstd)(?="$)/g, '');
-  return { context: headers.get('ringlab-context') ?? undefined, etag };
+  // A proxy that compresses a response changes the standard header `ETag`, but not this copy.
+  return { context: headers.get('ringlab-context') ?? undefined, etag: headers.get('ringlab-etag') ?? undefined };
 }
 
 /**

@@ -11,7 +11,7 @@ import { unusedUrl } from './servers.mjs';
 const reply = (status, body, headers) => (response) =>
   response.writeHead(status, headers).end(typeof body === 'object' ? JSON.stringify(body) : body);
 const error = (code, may_be_stored) => ({ error: { code, message: 'scripted', may_be_stored } });
-const found = (text, etag) => reply(200, text, { 'ringlab-context': 'AA', ...(etag && { etag }) });
+const found = (text, etag) => reply(200, text, { 'ringlab-context': 'AA', ...(etag && { 'ringlab-etag': etag }) });
 const stored = reply(204);
 const refused = reply(503, error('overloaded', false));
 const uncertain = reply(503, error('quorum_unreachable', true));
@@ -188,14 +188,14 @@ export function retries(check, { connect }) {
   });
 
   check('update writes only conditionally, and never after an unknown outcome', async (servers) => {
-    const weak = await scripted(servers, found('1', 'W/"one"'), uncertain);
+    const tagged = await scripted(servers, found('1', '"one"'), uncertain);
     await fails(
-      connect(weak.url).update('k', () => '2'),
+      connect(tagged.url).update('k', () => '2'),
       'quorum_unreachable',
       true,
     );
     assert.deepEqual(
-      weak.requests.map(({ headers }) => headers['if-match']),
+      tagged.requests.map(({ headers }) => headers['if-match']),
       [undefined, '"one"'],
     );
     const untagged = await scripted(servers, found('1'));
@@ -207,21 +207,6 @@ export function retries(check, { connect }) {
     await fails(
       connect((await scripted(servers, dropped)).url, { retries: 0 }).update('k', () => '2'),
       'network',
-    );
-  });
-
-  check('a server without POST /v1/keys gets each write as a batch', async (servers) => {
-    const { url, requests } = await scripted(
-      servers,
-      reply(405, error('method_not_allowed', false)),
-      reply(200, { results: [{ status: 204 }] }),
-    );
-    const db = connect(url);
-    await db.put('k', 'x');
-    await db.delete('k');
-    assert.deepEqual(
-      requests.map(({ method, target }) => `${method} ${target}`),
-      ['POST /v1/keys?op=put&key=k', 'POST /v1/batch', 'POST /v1/batch'],
     );
   });
 
