@@ -37,7 +37,7 @@ const listingClones = (store) => () => {
  * @param {'strict' | 'sloppy'} strictness
  */
 function writingSessions(Store, strictness) {
-  const store = new Store({ nodes: 5, settings: { strictness } });
+  const store = new Store({ nodes: 5, clock: 'virtual', settings: { strictness } });
   store.crash('node-1');
   let id = 0;
   const write = (count = 4000) => {

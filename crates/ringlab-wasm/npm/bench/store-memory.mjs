@@ -30,7 +30,7 @@ const { RingError, Store } = createRequire(import.meta.url)(resolve(dist, 'store
 
 let time = Date.now();
 Date.now = () => time;
-const store = new Store({ nodes: Array.from({ length: nodes }, (_, number) => `node-${number}`), clock: 'system' });
+const store = new Store({ nodes: Array.from({ length: nodes }, (_, number) => `node-${number}`) });
 if (hasCrash) store.crash('node-0');
 const value = new Uint8Array(bytes).fill(1);
 let [written, slowestMs] = [0, 0];

@@ -40,11 +40,11 @@ export interface StoreOptions<K extends Key = Key> {
   /** The default for every call that reads. */
   merge?: Merge<K> | undefined;
   /**
-   * What decides when values expire. A `virtual` clock moves only in `advance`. The `system` clock follows `Date.now()`, and so
-   * also a test's fake timers. Default: `virtual`.
+   * What decides when values expire. The `system` clock follows `Date.now()`, and so also a test's fake timers. A `virtual` clock
+   * moves only in `advance`. Default: `system`, unless `startTime` is given.
    */
   clock?: 'virtual' | 'system' | undefined;
-  /** Where the virtual clock starts, in Unix milliseconds. Default: 1 January 2000. */
+  /** Selects the virtual clock, and says where it starts, in Unix milliseconds. Default: 1 January 2000. */
   startTime?: number | undefined;
 }
 

@@ -210,7 +210,7 @@ function longReads(filled) {
 
   check('store client: a live list drops an expired key, even if the clock then steps back', async () => {
     for (const isWaiting of [false, true]) {
-      const store = filled(0, { clock: 'system' });
+      const store = filled(0);
       store.put('brief', 'x', { ttl: 3600 });
       const lists = store.connect().watchEntries();
       await lists.next();

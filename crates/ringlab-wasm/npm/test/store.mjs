@@ -17,7 +17,7 @@ export function store(folder) {
   const require = createRequire(join(folder, 'package.json'));
   const { HashRing, Store } = require('ringlab/store');
   const { ClientError } = require('ringlab/client');
-  const create = (options) => new Store({ nodes: ['a', 'b', 'c'], ...options });
+  const create = (options) => new Store({ nodes: ['a', 'b', 'c'], clock: 'virtual', ...options });
   const filled = (options) => {
     const db = create(options);
     for (const key of KEYS) db.put(key, key);
@@ -32,7 +32,7 @@ export function store(folder) {
     });
 
   for (const program of programs)
-    check(`store: ${program.name} has the answers of Rust`, () => replay(program, new Store({ nodes: NODES })));
+    check(`store: ${program.name} has the answers of Rust`, () => replay(program, create({ nodes: NODES })));
   check('store: calls without options give the results of calls with the default quorums', () => {
     const [text, plain, long] = [undefined, {}, { r: 2, w: 2 }].map((options) => {
       const db = create();
@@ -72,7 +72,7 @@ export function store(folder) {
   nodes(filled, fails, HashRing);
   clients(create, folder);
   liveLists(create);
-  clocks(create);
+  clocks(create, Store);
   copies(create, filled, fails);
   errors(create, fails);
   slips(require, fails);
@@ -286,7 +286,7 @@ function clients(create, folder) {
   check('store: only a watch that waits for an expiry keeps Node running', async () => {
     const program = `
       import { Store } from 'ringlab/store';
-      const db = new Store({ nodes: ['a', 'b', 'c'], clock: 'system' }).connect();
+      const db = new Store({ nodes: ['a', 'b', 'c'] }).connect();
       await db.put('lasting', 'x', { ttl: 3600 });
       await db.put('brief', 'x', { ttl: 1 });
       const idle = db.watch('missing');
@@ -298,7 +298,33 @@ function clients(create, folder) {
   });
 }
 
-function clocks(create) {
+function clocks(create, Store) {
+  check('store: by default values expire in real or fake time, and a backup keeps their lifetimes', () => {
+    // Fake timers often start at 0.
+    for (const start of [Date.now(), 0]) {
+      let now = start;
+      const date = mock.method(Date, 'now', () => now);
+      try {
+        const [db, restored] = [new Store(), new Store()];
+        for (const ttl of [1, 60, 3600]) db.put(`for ${ttl}`, 'x', { ttl });
+        now += 1000;
+        restored.import(db.export());
+        assert.deepEqual([db.list(), restored.get('for 60').expiresAt], [['for 3600', 'for 60'], start + 60_000]);
+        db.advance(59_000);
+        assert.deepEqual([db.list(), db.now], [['for 3600'], start + 60_000]);
+      } finally {
+        date.mock.restore();
+      }
+    }
+  });
+
+  check('store: `startTime` or the option `clock` selects a clock that stands still', () => {
+    assert.deepEqual(
+      [new Store({ startTime: 5000 }).now, new Store({ clock: 'virtual' }).now],
+      [5000, Date.UTC(2000, 0)],
+    );
+  });
+
   check('store: the system clock follows Date.now() both ways, and revives nothing', () => {
     const start = Date.UTC(2030, 0);
     let now = start;

@@ -24,9 +24,7 @@ class Store extends KeyvRinglab {
 }
 
 const url = process.env.RINGLAB_URL;
-const options = url
-  ? { url, timeout: 120_000 }
-  : { client: new MemoryStore({ nodes: ['a', 'b', 'c'], clock: 'system' }).connect() };
+const options = url ? { url, timeout: 120_000 } : { client: new MemoryStore({ nodes: ['a', 'b', 'c'] }).connect() };
 const store = () => new Store(options);
 
 keyvTestSuite(vitest, Keyv, store);

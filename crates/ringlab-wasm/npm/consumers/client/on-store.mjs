@@ -31,7 +31,7 @@ function* churn(store) {
 }
 
 function environment() {
-  const store = new Store({ nodes: ['a', 'b', 'c'], virtualNodes: 4, clock: 'system' });
+  const store = new Store({ nodes: ['a', 'b', 'c'], virtualNodes: 4 });
   const changes = churn(store);
   let calls = 0;
   let draws = 0;

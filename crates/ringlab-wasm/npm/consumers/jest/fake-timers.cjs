@@ -3,7 +3,7 @@
 module.exports = async function followFakeTimers(Store, timers, expect) {
   timers.useFakeTimers();
   try {
-    const store = new Store({ nodes: ['a', 'b', 'c'], clock: 'system' });
+    const store = new Store({ nodes: ['a', 'b', 'c'] });
     const db = store.connect();
     await db.put('session', 'ada', { ttl: 60 });
     const watch = db.watch('session');

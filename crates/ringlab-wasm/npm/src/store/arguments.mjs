@@ -62,7 +62,8 @@ const EXPORT = { prefix: checkedElsewhere, r: integer(1) };
  */
 export function storeArguments(options) {
   checkRules('Store', STORE, options);
-  const { nodes = 3, virtualNodes, clock, startTime } = options;
+  const { nodes = 3, virtualNodes, startTime } = options;
+  const clock = clockOf(options);
   if (clock === 'system' && startTime !== undefined) {
     throw new ClientError('invalid_argument', "the system's clock has no start time; omit `startTime` or `clock`");
   }
@@ -80,6 +81,9 @@ export function storeArguments(options) {
     clock === 'system' ? Date.now() : startTime,
   ];
 }
+
+/** @param {StoreOptions} options */
+export const clockOf = ({ clock, startTime }) => clock ?? (startTime === undefined ? 'system' : 'virtual');
 
 /**
  * Gives the settings that `options` sets, including N, R and W.

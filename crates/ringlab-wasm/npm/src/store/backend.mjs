@@ -5,7 +5,7 @@ import { Store as RawStore } from '#wasm';
 import { TEXT_TYPE } from '../client/data.mjs';
 import { PAGE_SIZE } from '../client/listing.mjs';
 import { ready } from '../instance.mjs';
-import { storeArguments } from './arguments.mjs';
+import { clockOf, storeArguments } from './arguments.mjs';
 import { getPlain, writePlain } from './plain.mjs';
 import { ListReply, call, copyKey, decodeVersions } from './reply.mjs';
 import { Watches } from './watches.mjs';
@@ -22,7 +22,7 @@ export function createCluster(options, action = 'new Store') {
   const parameters = storeArguments(options);
   ready();
   const cluster = call(action, undefined, () => new RawStore(...parameters));
-  if (options.clock === 'system') cluster.reseed(Date.now());
+  if (clockOf(options) === 'system') cluster.reseed(Date.now());
   return cluster;
 }
 

@@ -19,7 +19,7 @@ import { Entry, decodeKey } from '../client/value.mjs';
 import { Handle, LOGGED, RAW, alive } from '../handle.mjs';
 import { checkArguments } from '../options.mjs';
 import { HashRing } from '../index.mjs';
-import { LOCK, OPEN, checkedImportMode, exportQuery, movesLimit, nodeName, nodeOf } from './arguments.mjs';
+import { LOCK, OPEN, checkedImportMode, clockOf, exportQuery, movesLimit, nodeName, nodeOf } from './arguments.mjs';
 import { Backend, createCluster } from './backend.mjs';
 import { exportAtOnce, importAtOnce } from './backup.mjs';
 import { ListReply, MovesReply, call, copyKey, toError } from './reply.mjs';
@@ -53,7 +53,7 @@ class Parts {
 
   /** @param {api.StoreOptions} options */
   static create(options) {
-    return new Parts(createCluster(options), options.clock === 'system' ? 0 : undefined, options.merge);
+    return new Parts(createCluster(options), clockOf(options) === 'system' ? 0 : undefined, options.merge);
   }
 }
 

@@ -44,7 +44,7 @@ export function inMemory(check, { Store, connect }, folder) {
   });
 
   check('in memory: a backup goes to a server and back', async (servers) => {
-    const store = new Store({ nodes: ['a', 'b', 'c'], clock: 'system' });
+    const store = new Store({ nodes: ['a', 'b', 'c'] });
     const copy = store.clone();
     store.put('a/../é', { name: 'ada' }, { ttl: 3600 });
     store.put(Uint8Array.of(0, 255), new Uint8Array(), { contentType: 'text/x; quote="\\"' });

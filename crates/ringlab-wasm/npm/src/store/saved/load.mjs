@@ -74,7 +74,7 @@ export function withOptions(saved, options) {
 
 /** @param {Metadata} metadata */
 export function emptyCluster(metadata) {
-  const cluster = createCluster({ ...metadata, clock: 'system' }, 'opening the store');
+  const cluster = createCluster(metadata, 'opening the store');
   cluster.reseed(crypto.getRandomValues(new Uint32Array(1))[0]);
   cluster.trackChanges();
   return cluster;
