@@ -31,9 +31,13 @@ impl Placement {
     ///
     /// # Errors
     ///
-    /// Fails if an option is invalid, or like [`Topology::parse`].
+    /// Fails if an option is invalid or the pool is ambiguous, or like [`Topology::parse`].
     pub fn parse(text: &[u8], options: &Object) -> Result<Self, JsValue> {
-        let topology = parse_topology(text, options)?;
+        let options = read_options(options)?;
+        let topology = Topology::parse(text, &options).map_err(topology_error)?;
+        if options.pool.is_none() && topology.pool().is_some() {
+            require_one_pool(text, options.system)?;
+        }
         Ok(Self {
             algorithm: topology.name(),
             inner: Inner::Imported(Box::new(topology)),
@@ -61,7 +65,22 @@ impl Placement {
     }
 }
 
-pub(crate) fn parse_topology(text: &[u8], options: &Object) -> Result<Topology, JsValue> {
+/// Refuses a text with several pools that could be placed. A plan reports which of them it has
+/// chosen, but a placement would only give the keys other owners.
+fn require_one_pool(text: &[u8], system: Option<Source>) -> Result<(), JsValue> {
+    let contents = Topology::inspect(text, system).map_err(topology_error)?;
+    let placeable = contents.pools.iter().filter(|(_, error)| error.is_none());
+    let names: Vec<_> = placeable.map(|(name, _)| name.as_str()).collect();
+    // Kafka's internal topics are no rivals of an application's.
+    if names.len() < 2 || contents.system == Source::Kafka {
+        return Ok(());
+    }
+    let names = names.join(", ");
+    let message = format!("a pool name is required; choose one of: {names}");
+    Err(option_error("pool", &message))
+}
+
+pub(crate) fn read_options(options: &Object) -> Result<ParseOptions, JsValue> {
     let given: Options = parse_options(options)?;
     let mut options = ParseOptions::default();
     let system = given.system.map(|name| name.parse::<Source>()).transpose();
@@ -79,7 +98,7 @@ pub(crate) fn parse_topology(text: &[u8], options: &Object) -> Result<Topology, 
     options.datacenters = given.datacenters;
     options.virtual_nodes = given.virtual_nodes;
     options.allow_unassigned_slots = given.allow_unassigned_slots.unwrap_or_default();
-    Topology::parse(text, &options).map_err(topology_error)
+    Ok(options)
 }
 
 pub(crate) fn topology_error(cause: TopologyError) -> JsValue {

@@ -21,7 +21,7 @@ export class Placement extends Algorithms {
   static fromText(system: 'nginx' | 'haproxy' | 'twemproxy' | 'envoy', text: string | Uint8Array, pool?: string): Placement;
   /**
    * Parses `CLUSTER NODES`, `SHARDS` or `SLOTS`, `nodes.conf` or `redis-cli --cluster check`. Slots without a
-   * master cause a warning, unless `allowUnassignedSlots` accepts or refuses them.
+   * master throw `BAD_TOPOLOGY`, unless `allowUnassignedSlots` accepts them.
    */
   static fromText(
     system: 'redis' | 'valkey',

@@ -6,7 +6,7 @@ import { RingError, attempt, named, whole, wrong } from './errors.mjs';
 import { RAW } from './handle.mjs';
 import { ready } from './instance.mjs';
 import { bytesOf, isBytes } from './keys.mjs';
-import { checkOptions } from './options.mjs';
+import { checkArguments, checkOptions } from './options.mjs';
 import { Placement as Algorithms } from './placement.mjs';
 
 // Systems whose texts are read.
@@ -17,9 +17,9 @@ export class Placement extends Algorithms {
 
   // The placement that a system with this configuration has.
   static fromText(system, text, option) {
+    checkArguments('Placement.fromText', arguments, 3, 'Placement.parse(text, options)');
     if (!SYSTEMS.includes(system)) throw wrong('BAD_OPTION', `the system to be one of ${SYSTEMS.join(', ')}`, system);
     const options = { system, ...optionsOf(system, option) };
-    const isRedis = system === 'redis' || system === 'valkey';
     try {
       return Placement.parse(text, options);
     } catch (error) {
@@ -27,11 +27,7 @@ export class Placement extends Algorithms {
       if (system === 'cassandra' && option && error.code === 'BAD_OPTION') {
         throw new RingError('BAD_TOPOLOGY', error.message);
       }
-      if (!isRedis || options.allowUnassignedSlots !== undefined) throw error;
-      // Programs rely on it to accept a cluster with unassigned slots, so that only warns.
-      const placement = Placement.parse(text, { ...options, allowUnassignedSlots: true });
-      console.warn(`ringlab: ${error.message}. Set \`allowUnassignedSlots\` if this is intended.`);
-      return placement;
+      throw error;
     }
   }
 
@@ -57,7 +53,7 @@ export class Placement extends Algorithms {
 // The last argument of `fromText` as options of `parse`.
 function optionsOf(system, option) {
   if (option === undefined) return {};
-  if (system === 'redis' || system === 'valkey') return typeof option === 'object' ? redisOptions(option) : {};
+  if (system === 'redis' || system === 'valkey') return redisOptions(named(option));
   if (system === 'cassandra') return copiesOf(option);
   if (typeof option !== 'string') throw wrong('BAD_OPTION', 'the pool name to be a string', option);
   return { pool: option };

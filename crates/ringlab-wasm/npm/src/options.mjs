@@ -1,5 +1,6 @@
-// Warns about options and arguments that would otherwise be ignored silently. Throwing would break programs that
-// run today.
+// Refuses the options and arguments that would otherwise be ignored, and so could give keys other owners.
+
+import { RingError } from './errors.mjs';
 
 /** What other libraries and the command line call our options, in normalized form. */
 const ALIASES = {
@@ -19,71 +20,55 @@ const ALIASES = {
   loadFactor: 'factor load balancefactor',
   pool: 'upstream backend',
   zone: 'rack az',
-  weight: 'vnodes capacity',
+  weight: 'vnodes virtualnodes capacity',
   requests: 'count hits',
   bytes: 'size',
 };
-/** Limits the memory and the noise of a program that generates option names. */
-const WARNINGS_MAX = 100;
-
-/** @type {Set<string>} */
-const seen = new Set();
 
 /**
- * Warns once about each property of `options` that is not in `known`.
+ * Throws if `options` sets a property that is not in `known`.
  * @param {string} caller
- * @param {object | undefined} options
+ * @param {Record<string, any> | undefined} options
  * @param {readonly string[]} known
  * @param {(name: string) => string | undefined} [relocate] Finds an option that belongs elsewhere.
  */
 export function checkOptions(caller, options, known, relocate) {
   for (const name in options) {
-    if (known.includes(name) || !isFirstUse(caller, name)) continue;
+    if (known.includes(name) || options[name] === undefined) continue;
     const meant = relocate?.(name) ?? closest(name, known);
-    warn(caller, name, meant ? `Did you mean \`${meant}\`?` : `The options are: ${known.join(', ')}.`);
+    const remedy = meant ? `did you mean \`${meant}\`?` : `it takes ${known.join(', ')}`;
+    throw new RingError('BAD_OPTION', `${caller} has no option ${JSON.stringify(name)}; ${remedy}`);
   }
 }
 
 /**
- * Warns about likely mistakes in a node or row. Programs keep their own data in these objects, so
- * other properties are accepted.
+ * Throws if a node or row has a field that was probably meant as one in `known`. Programs keep their own data in these
+ * objects, so other properties are accepted.
  * @param {string} kind
- * @param {unknown} record
+ * @param {any} record
  * @param {readonly string[]} known
  */
 export function checkFields(kind, record, known) {
   if (typeof record !== 'object' || record === null) return;
-  // The nodes of a ring report both, and may be passed on as they are.
-  if ('virtualNodes' in record && !('weight' in record) && known.includes('weight')) {
-    warnIgnored(kind, '`virtualNodes`', 'Give it a `weight`, which multiplies those of the ring.');
-  }
   for (const name in record) {
-    if (known.includes(name) || !isFirstUse(kind, name)) continue;
+    if (known.includes(name) || record[name] === undefined) continue;
     const meant = closest(name, known);
-    if (meant && !(meant in record)) warn(kind, name, `Did you mean \`${meant}\`?`);
+    if (!meant || meant in record) continue;
+    const remedy = `use \`${meant}\`, or rename the field if it is your own`;
+    throw new RingError('BAD_OPTION', `${kind} has no field ${JSON.stringify(name)}; ${remedy}`);
   }
 }
 
 /**
- * Warns once that `caller` ignores `what`.
+ * Throws if there are more than `count` arguments, unless they are those of a collection's callback.
  * @param {string} caller
- * @param {string} what
- * @param {string} advice
- */
-export function warnIgnored(caller, what, advice) {
-  if (isFirstUse(caller, what)) console.warn(`ringlab: ${caller} ignores ${what}. ${advice}`);
-}
-
-/**
- * Warns about the arguments after the first `count`, unless they are those of an array's callback.
- * @param {string} caller
- * @param {ArrayLike<unknown>} given
+ * @param {ArrayLike<any>} given
  * @param {number} count
  * @param {string} form The call that was probably meant.
  */
 export function checkArguments(caller, given, count, form) {
-  if (given[count] === undefined || Array.isArray(given[2])) return;
-  warnIgnored(caller, `the ${typeof given[count]} in argument ${count + 1}`, `Use \`${form}\`.`);
+  if (given[count] === undefined || given[Math.max(count, 2)]?.forEach) return;
+  throw new RingError('BAD_ARGUMENT', `${caller} has no argument ${count + 1}; use \`${form}\``);
 }
 
 /**
@@ -116,24 +101,4 @@ function isOneTypoApart(a, b) {
   while (at < a.length && a[at] === b[at]) at += 1;
   const [x, y] = [a.slice(at), b.slice(at)];
   return x.slice(1) === y || x === y.slice(1) || x.slice(1) === y.slice(1) || x[1] + x[0] + x.slice(2) === y;
-}
-
-/**
- * @param {string} caller
- * @param {string} name
- */
-function isFirstUse(caller, name) {
-  const use = `${caller} ${name}`;
-  if (seen.has(use) || seen.size >= WARNINGS_MAX) return false;
-  seen.add(use);
-  return true;
-}
-
-/**
- * @param {string} caller
- * @param {string} name
- * @param {string} advice
- */
-function warn(caller, name, advice) {
-  console.warn(`ringlab: ${caller} ignores the unknown option ${JSON.stringify(name)}. ${advice}`);
 }

@@ -133,9 +133,9 @@ export class Placement {
   readonly nodes: PlacedNode[];
   /**
    * `new Placement(saved.algorithm, saved.nodes, saved)` has the same owners. The assignments of `bounded-loads`
-   * are not saved, nor are the settings of a parsed configuration.
+   * are not saved. Nor are the settings of a parsed configuration, so the constructor refuses JSON with `isParsed`.
    */
-  toJSON(): PlacementOptions & { algorithm: Algorithm | 'redis' | 'cassandra'; nodes: PlacedNode[] };
+  toJSON(): PlacementOptions & { algorithm: Algorithm | 'redis' | 'cassandra'; nodes: PlacedNode[]; isParsed?: true };
 
   /** Frees its memory now. What is called after that throws `FREED`; freeing again does nothing. */
   free(): void;

@@ -3,11 +3,11 @@
 
 import { Placement as RawPlacement, placementNames } from '#wasm';
 
-import { attempt, listed, named, whole, wrong } from './errors.mjs';
+import { RingError, attempt, listed, named, whole, wrong } from './errors.mjs';
 import { Handle, LOGGED, RAW, alive } from './handle.mjs';
 import { ready } from './instance.mjs';
 import { bytesOf, findMany, put } from './keys.mjs';
-import { checkArguments, checkFields, checkOptions, warnIgnored } from './options.mjs';
+import { checkArguments, checkFields, checkOptions } from './options.mjs';
 import { History } from './placement-history.mjs';
 
 const SIZE_OPTIONS = { minimumRingSize: 'envoy-ring-hash', tableSize: 'envoy-maglev' };
@@ -24,7 +24,8 @@ export class Placement extends Handle {
   // Instead of an algorithm there may be what the wasm has made already.
   constructor(algorithm, nodes = [], options) {
     // The result of `toJSON` may be passed as the options.
-    const { algorithm: _algorithm, nodes: _nodes, history, ...given } = named(options);
+    const { algorithm: _algorithm, nodes: _nodes, history, isParsed, ...given } = named(options);
+    if (isParsed) throw new RingError('BAD_OPTION', 'the JSON of a parsed placement lacks the settings that decide its owners; save its text, and parse that again');
     checkOptions('Placement', given, ['loadFactor', 'minimumRingSize', 'tableSize']);
     const { loadFactor, minimumRingSize, tableSize } = named(options);
     const chosen = { loadFactor, minimumRingSize, tableSize };
@@ -35,7 +36,7 @@ export class Placement extends Handle {
     this.#isParsed = algorithm instanceof RawPlacement;
     if (this.#isParsed) return;
     for (const [option, user] of Object.entries(SIZE_OPTIONS)) {
-      if (option in this.#options && this.algorithm !== user) warnIgnored(this.algorithm, `\`${option}\``, `Only ${user} has it.`);
+      if (option in this.#options && this.algorithm !== user) this.#refuse(`only ${user} has the option \`${option}\`; leave it out`);
     }
     this.#history = History.start(this);
     if (history !== undefined && this.#history) this.#restore(history);
@@ -43,13 +44,17 @@ export class Placement extends Handle {
 
   #restore(history) {
     const replayed = History.replay(history, (nodes) => new Placement(this.algorithm, nodes, this.#options));
-    if (JSON.stringify(replayed.nodes) === JSON.stringify(this.nodes)) {
-      [this[RAW], replayed[RAW]] = [replayed[RAW], this[RAW]];
-      this.#history = replayed.#history;
-    } else {
-      warnIgnored('Placement', 'a `history` that ends with other nodes', 'Pass the saved nodes, and then call `add` or `remove`.');
-    }
+    const hasSameNodes = JSON.stringify(replayed.nodes) === JSON.stringify(this.nodes);
+    [this[RAW], replayed[RAW]] = [replayed[RAW], this[RAW]];
+    this.#history = replayed.#history;
     replayed.free();
+    if (!hasSameNodes) this.#refuse('`history` ends with other nodes; pass the saved nodes, and then call `add` or `remove`');
+  }
+
+  /** @param {string} message Why the constructor fails. */
+  #refuse(message) {
+    this.free();
+    throw new RingError('BAD_OPTION', message);
   }
 
   // Every algorithm that `new Placement` knows.
@@ -153,8 +158,7 @@ export class Placement extends Handle {
 
   // What makes the same placement again, where an algorithm does.
   toJSON() {
-    if (this.#isParsed) warnIgnored('Placement.toJSON', 'the settings of a parsed configuration', 'To get the same owners again, save its text.');
-    return { algorithm: this.algorithm, nodes: this.nodes, ...this.#options, ...this.#history?.save() };
+    return { algorithm: this.algorithm, nodes: this.nodes, ...this.#options, ...this.#history?.save(), ...(this.#isParsed && { isParsed: true }) };
   }
 
   #know() {
@@ -180,7 +184,7 @@ function placed(algorithm, nodes, { loadFactor, minimumRingSize, tableSize }) {
 
 function specOf(node) {
   checkFields('a node', node, ['name', 'weight', 'id']);
-  if (node?.zone) warnIgnored('Placement', "a node's `zone`", 'Use `HashRing`, which has zones.');
+  if (node?.zone) throw new RingError('BAD_OPTION', 'a Placement has no zones; leave `zone` out, or use `HashRing`');
   const { name, weight = 1, id } = typeof node === 'string' ? { name: node } : node ?? {};
   if (name === undefined) throw wrong('BAD_NAME', 'one node, as a string or as { name, weight }', node);
   return { name: nameOf(name), weight: weightOf(weight), id: idOf(id) };

@@ -8,7 +8,7 @@ import { Handle, LOGGED, RAW, alive, rawOf } from './handle.mjs';
 import { ready } from './instance.mjs';
 import { arePacked, findMany, left, put, token } from './keys.mjs';
 import { Movement, rangeOf, replication } from './movement.mjs';
-import { checkArguments, checkFields, checkOptions, warnIgnored } from './options.mjs';
+import { checkArguments, checkFields, checkOptions } from './options.mjs';
 
 const RANGE_ROW = 3;
 const LIST_OPTIONS = ['spread'];
@@ -107,7 +107,7 @@ export class HashRing extends Handle {
   }
 
   *walk(key) {
-    if (arguments[1] !== undefined) warnIgnored('HashRing.walk', 'argument 2', 'For a count or zones, use `preferenceList`.');
+    checkArguments('HashRing.walk', arguments, 1, 'preferenceList(key, n, { spread })');
     const start = token(key);
     // Each batch starts from the key again, so the caller may remove nodes on the way.
     const seen = new Set();

@@ -216,7 +216,7 @@ function texts(Placement) {
   check('a configuration is placed as its nodes are', () => {
     const text = Placement.fromText('nginx', NGINX);
     const listed = new Placement('nginx', [{ name: 'a:80', weight: 2 }, 'b:80']);
-    assert.deepEqual(text.toJSON(), listed.toJSON());
+    assert.deepEqual(text.toJSON(), { ...listed.toJSON(), isParsed: true });
     assert.equal(text.primary('/'), listed.primary('/'));
     const haproxy = 'backend one\n  balance uri\n  hash-type consistent\n  server a 10.0.0.1:80 id 7\n';
     assert.equal(Placement.fromText('haproxy', haproxy).nodes[0].id, 7);

@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 
-import { warningsOf } from './cluster.mjs';
 import { check } from './harness.mjs';
 
 const KEYS = Array.from({ length: 200 }, (_, index) => `user:${index}`);
@@ -12,7 +11,7 @@ const names = (count) => Array.from({ length: count }, (_, index) => `host${inde
 
 export function rings(folder) {
   const require = createRequire(join(folder, 'package.json'));
-  const { HashRing, Keyspace, Placement, token } = require('ringlab/placement');
+  const { HashRing, Placement, token } = require('ringlab/placement');
   const restore = (placement) => {
     const saved = JSON.parse(JSON.stringify(placement));
     return new Placement(saved.algorithm, saved.nodes, saved);
@@ -55,37 +54,6 @@ export function rings(folder) {
     }
   });
 
-  check('an ignored argument or field warns with the right form', () => {
-    const [ring, placement] = [new HashRing(['a', 'b']), new Placement('ring', ['a', 'b'])];
-    assert.deepEqual(
-      warningsOf(() => KEYS.map(ring.primary, ring)),
-      [],
-    );
-    const [{ Cluster }, { Topology }, { Store }] = ['cluster', 'plan', 'store'].map((entry) =>
-      require(`ringlab/${entry}`),
-    );
-    for (const [advice, call] of [
-      ...[ring, placement].flatMap((subject) => [
-        ['add({ name, weight', () => subject.add('d', 3)],
-        ['remove(a).remove(b)', () => subject.remove('a', 'b')],
-        ['(key, n)', () => subject.primary('k', 2)],
-      ]),
-      ['the object in argument 2', () => ring.clone().add('e', { weight: 3 })],
-      ['{ nodes, virtualNodes }', () => new HashRing(['a'], 'md5')],
-      ['[...a, ...b]', () => Keyspace.from(['a'], ['b'])],
-      ['replicas', () => Keyspace.from(['a']).counts(ring, 3)],
-      ['nodes, settings', () => new Cluster({ nodes: 1 }, { n: 1 })],
-      ['nodes, replicas', () => new Topology({ nodes: ['a'] }, 3)],
-      ['nodes, n', () => new Store({ nodes: 1 }, { n: 1 })],
-      ['`weight`', () => new HashRing([{ name: 'a', virtualNodes: 40 }])],
-      ['`HashRing`', () => new Placement('ring', [{ name: 'a', zone: 'eu' }])],
-      ['envoy-maglev', () => new Placement('jump', ['a'], { tableSize: 13 })],
-    ]) {
-      assert.ok(warningsOf(call).join().includes(advice), advice);
-    }
-    assert.deepEqual(ring.toJSON(), new HashRing(['b', 'd']).toJSON());
-  });
-
   check('every algorithm has the same owners after any changes, whether or not it was saved in between', () => {
     for (const algorithm of Placement.names) {
       const running = new Placement(algorithm, names(4), algorithm === 'envoy-maglev' ? { tableSize: 251 } : {});
@@ -113,7 +81,7 @@ export function rings(folder) {
   check('a history is used only with the nodes that it ends with', () => {
     const saved = new Placement('anchor', names(4)).remove('host0:80').toJSON();
     const owners = (options) => new Placement('anchor', names(3), options).primaryMany(KEYS);
-    assert.match(warningsOf(() => assert.deepEqual(owners(saved), owners())).join(), /other nodes/);
+    assert.throws(() => owners(saved), { code: 'BAD_OPTION', message: /other nodes/ });
     assert.throws(() => owners({ history: { nodes: [], changes: [['free']] } }), { code: 'BAD_OPTION' });
   });
 }

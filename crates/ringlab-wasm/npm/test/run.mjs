@@ -3,13 +3,14 @@
 // Usage: node test/run.mjs
 
 import { behaviour } from './behaviour.mjs';
-import { recovery, warnings } from './cluster.mjs';
+import { recovery } from './cluster.mjs';
 import { contents } from './contents.mjs';
 import { isExpected } from './expected.mjs';
 import { check, report } from './harness.mjs';
 import { limits } from './limits.mjs';
 import { loading } from './loading.mjs';
 import { logging } from './logging.mjs';
+import { options } from './options.mjs';
 import { queue } from './queue.mjs';
 import { placements } from './placements.mjs';
 import { rings } from './rings.mjs';
@@ -35,7 +36,7 @@ logging(apart);
 placements(apart);
 rings(apart);
 recovery(apart);
-warnings(apart);
+options(apart);
 planning(apart);
 testing(apart);
 if (nightly) tutorial(await install('tutorial'));

@@ -9,7 +9,7 @@ use wasm_bindgen::prelude::*;
 
 use super::plan_error;
 use crate::errors::{option_error, placement_error};
-use crate::import::parse_topology;
+use crate::import::{read_options, topology_error};
 use crate::objects::{parse_options, to_js};
 
 /// A system's nodes and its way of placing keys on them.
@@ -65,7 +65,8 @@ impl Topology {
     /// Fails if an option is invalid, or like [`placement::Topology::parse`].
     #[wasm_bindgen(constructor)]
     pub fn new(text: &[u8], options: &Object) -> Result<Self, JsValue> {
-        parse_topology(text, options).map(Self)
+        let topology = placement::Topology::parse(text, &read_options(options)?);
+        topology.map(Self).map_err(topology_error)
     }
 
     /// Returns the system, its settings and its nodes.

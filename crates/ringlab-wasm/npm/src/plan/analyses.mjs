@@ -5,7 +5,7 @@ import { Job } from '#wasm';
 import { attempt, listed, named } from '../errors.mjs';
 import { rawOf } from '../handle.mjs';
 import { bytesOf, isBytes } from '../keys.mjs';
-import { checkOptions } from '../options.mjs';
+import { checkArguments, checkOptions } from '../options.mjs';
 import { feed } from './feed.mjs';
 import { Report } from './report.mjs';
 import { CHANGE_OPTIONS, Topology, rawChange } from './topology.mjs';
@@ -50,6 +50,7 @@ export function locate(topology, keys, options) {
  * @param {Keys} keys
  */
 export async function* keysToMove(before, after, keys) {
+  checkArguments('keysToMove', arguments, 3, 'keysToMove(before, after, { file, ...options })');
   /** @type {[Uint8Array, string, string][]} */
   const moves = [];
   const decoder = new TextDecoder('utf-8', { ignoreBOM: true });

@@ -118,9 +118,21 @@ export function checkedImportMode(options) {
   return importMode(options);
 }
 
+/**
+ * Runs a check that the ring has too, but throws the error class of a `Store`.
+ * @param {() => void} check
+ */
+export function asClientError(check) {
+  try {
+    check();
+  } catch (/** @type {any} */ { message }) {
+    throw new ClientError('invalid_argument', message);
+  }
+}
+
 /** @param {string | NodeSpec} node */
 export function nodeOf(node) {
-  checkFields('a node', node, ['name', 'weight', 'zone']);
+  asClientError(() => checkFields('a node', node, ['name', 'weight', 'zone']));
   const { name, weight = 1, zone = '' } = typeof node === 'object' && node !== null ? node : { name: node };
   if (typeof weight !== 'number') throw invalidArgument("a node's weight", 'a number', weight);
   if (typeof zone !== 'string') throw invalidArgument("a node's zone", 'a string', zone);

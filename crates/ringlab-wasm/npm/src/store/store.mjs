@@ -19,7 +19,17 @@ import { Entry, decodeKey } from '../client/value.mjs';
 import { Handle, LOGGED, RAW, alive } from '../handle.mjs';
 import { checkArguments } from '../options.mjs';
 import { HashRing } from '../index.mjs';
-import { LOCK, OPEN, checkedImportMode, clockOf, exportQuery, movesLimit, nodeName, nodeOf } from './arguments.mjs';
+import {
+  LOCK,
+  OPEN,
+  asClientError,
+  checkedImportMode,
+  clockOf,
+  exportQuery,
+  movesLimit,
+  nodeName,
+  nodeOf,
+} from './arguments.mjs';
 import { Backend, createCluster } from './backend.mjs';
 import { exportAtOnce, importAtOnce } from './backup.mjs';
 import { ListReply, MovesReply, call, copyKey, toError } from './reply.mjs';
@@ -72,7 +82,7 @@ export class Store extends Handle {
 
   /** @param {api.StoreOptions | Parts} [options] */
   constructor(options) {
-    checkArguments('Store', arguments, 1, 'new Store({ nodes, n })');
+    asClientError(() => checkArguments('Store', arguments, 1, 'new Store({ nodes, n })'));
     const { binding, lead, merge, saved } = options instanceof Parts ? options : Parts.create(options ?? {});
     super(binding);
     this.#backend = new Backend(() => (alive(this), this[RAW]), lead, saved);
