@@ -55,9 +55,14 @@ export interface LockOptions {
   signal?: AbortSignal | undefined;
 }
 
+/** A `strict` write is on disk when it is committed. A `relaxed` one is faster, but a power failure can undo it. */
+export type Durability = 'strict' | 'relaxed';
+
 /** `nodes` applies only to a new store. A setting that is given replaces the saved one. */
 export interface OpenOptions<K extends Key = Key> extends Omit<StoreOptions<K>, 'clock' | 'startTime'>, LockOptions {
   clock?: 'system' | undefined;
+  /** Applies to this caller's writes, whichever tab owns the store. It is not saved. Default: `strict`. */
+  durability?: Durability | undefined;
   /** Is told of each record that cannot be loaded, and lets the store open without it. The record stays until its key is written. */
   onDamage?: ((error: client.ClientError) => void) | undefined;
 }

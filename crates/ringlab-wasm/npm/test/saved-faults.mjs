@@ -14,6 +14,7 @@ export function savedFaults(folder) {
   const test = inTabs(folder, 'saved store');
   ownership(test);
   storage(test);
+  durability(test);
   time(test);
 }
 
@@ -201,6 +202,75 @@ function storage(test) {
     assert.match(refusal, /^damaged: .*"photo": the browser cannot read it/);
     assert.match(put, /^disk_full/);
     assert.deepEqual(keys, ['a', 'z']);
+  });
+}
+
+function durability(test) {
+  /** Gives a function that runs a script in a tab, and gives the durability of the owner's transactions meanwhile. */
+  async function spyOn(owner) {
+    await owner.evaluate(() => {
+      const { transaction } = IDBDatabase.prototype;
+      window.used = [];
+      IDBDatabase.prototype.transaction = function (...args) {
+        const it = transaction.apply(this, args);
+        if (it.mode === 'readwrite') window.used.push(it.durability);
+        return it;
+      };
+    });
+    return async (tab, script) => {
+      await owner.evaluate(() => void (window.used = []));
+      await tab.evaluate(script);
+      return owner.evaluate(() => [...new Set(window.used)].join());
+    };
+  }
+  const WRITES = [
+    "db.put('k', '1')",
+    "db.increment('k')",
+    "db.touch('k', { ttl: 60 })",
+    "db.update('k', () => 'x')",
+    "db.batch([{ op: 'put', key: 'l', value: 'x' }])",
+    "db.delete('k')",
+    "db.delete('k')",
+    'db.export().then((backup) => db.import(backup))',
+    'db.clear()',
+  ];
+
+  test("every write has its own client's durability, whichever tab owns the store", async (owner, openTab) => {
+    const [other, usedBy] = [await openTab(), await spyOn(owner)];
+    for (const [name, ...durabilities] of [
+      ['first', undefined, 'relaxed'],
+      ['second', 'relaxed', undefined],
+    ]) {
+      for (const [index, tab] of [owner, other].entries()) {
+        const options = { durability: durabilities[index], timeout: 120_000 };
+        await tab.evaluate(async (args) => void (window.db = await Store.connect(...args)), [name, options]);
+        for (const write of WRITES) assert.equal(await usedBy(tab, write), options.durability ?? 'strict', write);
+      }
+    }
+    const together = async () => {
+      const clients = [window.db, await Store.connect('second'), window.db];
+      await Promise.all(clients.map((db, index) => db.put(`${index}`, 'x')));
+    };
+    assert.equal(await usedBy(owner, together), 'strict');
+  });
+
+  test('Store.open is strict unless it is relaxed, also after the site has been cleared', async (tab) => {
+    const usedBy = await spyOn(tab);
+    const direct = ["store.put('k', 'x'), store.flush()", "store.add('d'), store.flush()"];
+    for (const durability of [undefined, 'relaxed']) {
+      await tab.evaluate(
+        async (options) => {
+          window.store = await Store.open(`${options.durability}`, options);
+          window.db = store.connect();
+          await window.db.put('old', 'x');
+          indexedDB.deleteDatabase(`ringlab:${options.durability}`);
+        },
+        { durability },
+      );
+      await tab.waitForFunction(() => store.list().length === 0);
+      for (const write of [...WRITES, ...direct]) assert.equal(await usedBy(tab, write), durability ?? 'strict', write);
+    }
+    assert.match(await tab.evaluate(() => outcome(Store.open('shop', { durability: 'default' }))), /^invalid_argument/);
   });
 }
 

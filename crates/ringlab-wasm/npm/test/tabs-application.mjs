@@ -127,8 +127,8 @@ function restores(test, inOneTab) {
         await db.clear();
         const { transaction } = IDBDatabase.prototype;
         let attempts = 0;
-        IDBDatabase.prototype.transaction = function (tables, mode) {
-          const it = transaction.call(this, tables, mode);
+        IDBDatabase.prototype.transaction = function (tables, mode, options) {
+          const it = transaction.call(this, tables, mode, options);
           if (mode !== 'readwrite') return it;
           // The first attempt is committed, but reports an abort.
           if ((attempts += 1) === 1) it.addEventListener('complete', () => it.onabort());

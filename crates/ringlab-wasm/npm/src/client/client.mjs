@@ -59,11 +59,12 @@ export class Client {
   /**
    * @param {Transport} transport
    * @param {api.ClientOptions} [options]
+   * @param {Request['durability']} [durability] For a client of `Store.connect`, whose store has other clients with their own.
    */
-  constructor(transport, options = {}) {
+  constructor(transport, options = {}, durability) {
     checkOptions('client', options);
     this.#transport = transport;
-    this.#sender = new Sender(transport, { ...options });
+    this.#sender = new Sender(transport, { ...options, durability });
     this.#turns = new Turns(transport);
     this.#watcher = new Watcher(transport, this.#sender);
     this.#merge = options.merge;

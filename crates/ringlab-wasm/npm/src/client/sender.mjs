@@ -42,7 +42,7 @@ export class Sender {
 
   /**
    * @param {Transport} transport
-   * @param {ClientOptions} defaults
+   * @param {ClientOptions & Pick<Request, 'durability'>} defaults
    */
   constructor(transport, defaults) {
     this.#transport = transport;
@@ -63,7 +63,7 @@ export class Sender {
    * @returns {Request}
    */
   requestOf({ timeout = this.#defaults.timeout ?? TIMEOUT_MS, signal, r = this.#defaults.r, w = this.#defaults.w }) {
-    return { address: this.#address, timeout, signal, r, w };
+    return { address: this.#address, timeout, signal, r, w, durability: this.#defaults.durability };
   }
 
   /**

@@ -1,7 +1,7 @@
 // What the client needs from its environment. `ringlab/client` implements it with HTTP and real timers,
 // `ringlab/testing` with a simulated cluster in virtual time, and `ringlab/store` with a cluster in memory.
 
-import type { Imported } from '../store.js';
+import type { Durability, Imported } from '../store.js';
 
 export interface Transport {
   /** Names the store when a client is logged. */
@@ -91,6 +91,8 @@ export interface Request {
   w?: number;
   /** For a clear or an import, as in an `Operation`. */
   startedAt?: number;
+  /** For a write to a saved store. By default it is the store's. */
+  durability?: Durability;
   /** The page that has sent it, if the store has several. */
   peer?: string;
   /** Is called now and then during an export or an import. An import passes how much of it is done, from 0 to 1. */

@@ -49,6 +49,10 @@ export const OPEN = {
   ...CLUSTER,
   ...LOCK,
   clock: { expected: '"system" in a saved store', accepts: (/** @type {unknown} */ value) => value === 'system' },
+  durability: {
+    expected: '"strict" or "relaxed"',
+    accepts: (/** @type {unknown} */ value) => value === 'strict' || value === 'relaxed',
+  },
   onDamage: callback,
 };
 export const CONNECT = { ...CLIENT, ...OPEN, canOwn: flag };

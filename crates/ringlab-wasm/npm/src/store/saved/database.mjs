@@ -10,7 +10,7 @@ import { Fence } from './fence.mjs';
 import { issueInSteps } from './long-write.mjs';
 
 /** @import { ClientError } from '../../client/errors.mjs' */
-/** @import { StoreOptions } from '../../store.js' */
+/** @import { Durability, StoreOptions } from '../../store.js' */
 /** @import { Clear } from '../clears.mjs' */
 
 /** @typedef {Pick<StoreOptions, 'nodes' | 'virtualNodes' | 'settings'>} Metadata */
@@ -49,9 +49,11 @@ export class Database {
   /**
    * Connects when it is first used.
    * @param {string} name
+   * @param {Durability} [durability] That of the writes which name none.
    */
-  constructor(name) {
+  constructor(name, durability = 'strict') {
     this.name = name;
+    this.durability = durability;
   }
 
   /** @param {string} name */
@@ -69,20 +71,18 @@ export class Database {
 
   /** Becomes the owner. */
   async claim() {
-    await this.#retrying(() => this.#transact('readwrite', (_, metadata) => this.#fence.claim(metadata))).catch(
-      (error) => {
-        if (!isOverQuota(error)) throw error;
-        // A full store must still open. Its first put that fits completes the claim.
-        return this.#transact('readwrite', (_, metadata) => this.#fence.evict(metadata));
-      },
-    );
+    await this.#retrying(() => this.#transact({}, (_, metadata) => this.#fence.claim(metadata))).catch((error) => {
+      if (!isOverQuota(error)) throw error;
+      // A full store must still open. Its first put that fits completes the claim.
+      return this.#transact({}, (_, metadata) => this.#fence.evict(metadata));
+    });
   }
 
   /** Finds out whether there has been a loss. If IndexedDB does not work, that stays unknown. */
   async confirm() {
     const start = performance.now();
     await this.#retrying(() =>
-      this.#transact('readonly', (_, metadata) => {
+      this.#transact({ mode: 'readonly' }, (_, metadata) => {
         this.#fence.check(metadata, (isOwner) => (isOwner ? (this.#confirmedAt = start) : this.#lose('taken')));
         metadata.transaction.commit?.();
       }),
@@ -104,15 +104,16 @@ export class Database {
   /**
    * Commits all of the changes or none. If it throws `loss` itself, the changes were certainly not committed.
    * @param {Change[]} changes
+   * @param {Durability | undefined} durability
    */
-  async write(changes) {
+  async write(changes, durability) {
     const [start, number] = [performance.now(), (this.writes.begun += 1)];
     const needsSpace = changes.some(([, record]) => record !== undefined);
     let isUncertain = false;
     if (this.loss) throw this.loss;
     if (this.#fence.isClaimed) {
       try {
-        await this.writeAtOnce(changes);
+        await this.writeAtOnce(changes, durability);
         [this.#confirmedAt, this.writes.committed] = [start, number];
         return;
       } catch (/** @type {any} */ error) {
@@ -121,7 +122,7 @@ export class Database {
       }
     }
     // Unlike the constraint, this needs no space, and tells a loss from other failures.
-    await this.#retrying(() => this.#checkAndWrite(changes, needsSpace)).catch((error) => {
+    await this.#retrying(() => this.#checkAndWrite(changes, needsSpace, durability)).catch((error) => {
       if (!this.loss) throw error;
       throw isUncertain || !this.#fence.isClaimed ? lossError(this.name, true) : this.loss;
     });
@@ -132,14 +133,14 @@ export class Database {
    * Like `write`, for more changes than one task should issue. Until the last is issued, the signal aborts the transaction.
    * @param {Change[]} changes
    * @param {Clear | undefined} clear The new `lastClear`, if any.
-   * @param {Pacing} pacing
+   * @param {Pacing & { durability?: Durability }} options
    */
-  async writeInSteps(changes, clear, { signal, onProgress }) {
+  async writeInSteps(changes, clear, { signal, onProgress, durability }) {
     const number = (this.writes.begun += 1);
     let [mayHaveCommitted, unlisten] = [false, () => {}];
     const attempt = () => {
       let isIssued = false;
-      return this.#transact('readwrite', (records, metadata, abort) => {
+      return this.#transact({ durability }, (records, metadata, abort) => {
         signal.throwIfAborted();
         const stop = () => abort(signal.reason);
         signal.addEventListener('abort', stop);
@@ -175,10 +176,11 @@ export class Database {
   /**
    * Hands a transaction to the browser, which completes it even if the page runs no other task.
    * @param {Change[]} changes
+   * @param {Durability | undefined} durability
    */
-  writeAtOnce(changes) {
-    if (!this.#fence.isClaimed) return this.#checkAndWrite(changes, false);
-    return this.#transact('readwrite', (records, metadata) => {
+  writeAtOnce(changes, durability) {
+    if (!this.#fence.isClaimed) return this.#checkAndWrite(changes, false, durability);
+    return this.#transact({ durability }, (records, metadata) => {
       this.#fence.guard(metadata);
       apply(changes, records, metadata, this.lastClear);
       records.transaction.commit?.();
@@ -194,9 +196,10 @@ export class Database {
   /**
    * @param {Change[]} changes
    * @param {boolean} mayUseSpace
+   * @param {Durability | undefined} durability
    */
-  #checkAndWrite(changes, mayUseSpace) {
-    return this.#transact('readwrite', (records, metadata, abort) =>
+  #checkAndWrite(changes, mayUseSpace, durability) {
+    return this.#transact({ durability }, (records, metadata, abort) =>
       this.#fence.check(metadata, (isOwner) => {
         try {
           if (!isOwner) throw this.#lose('taken');
@@ -219,11 +222,11 @@ export class Database {
   }
 
   /**
-   * @param {IDBTransactionMode} mode
+   * @param {{ mode?: IDBTransactionMode, durability?: Durability }} options
    * @param {(records: IDBObjectStore, metadata: IDBObjectStore, abort: (error: unknown) => void) => void} issue
    */
-  async #transact(mode, issue) {
-    const transaction = (this.#connection ?? (await this.#connect())).transaction(TABLES, mode);
+  async #transact({ mode = 'readwrite', durability = this.durability }, issue) {
+    const transaction = (this.#connection ?? (await this.#connect())).transaction(TABLES, mode, { durability });
     await new Promise((resolve, reject) => {
       /** @type {DOMException | null | undefined} After `commit`, WebKit has the cause only on the request. */
       let cause;

@@ -14,7 +14,7 @@ import { followPage, isLeaving, isPage } from './page.mjs';
 import { Writer } from './writer.mjs';
 
 /** @import { ClientError } from '../../client/errors.mjs' */
-/** @import { OpenOptions } from '../../store.js' */
+/** @import { Durability, OpenOptions } from '../../store.js' */
 /** @import { Clear } from '../clears.mjs' */
 /** @import { Loss } from './database.mjs' */
 /** @import { LockOptions, Unlock } from './lock.mjs' */
@@ -153,13 +153,14 @@ export class SavedStore {
   /**
    * Empties the store at once, and resolves when that has been committed or has failed.
    * @param {Clear} clear
+   * @param {Durability | undefined} durability
    */
-  async clear(clear) {
+  async clear(clear, durability) {
     const { cluster, metadata, writer } = this.#contents;
     const empty = (this.#contents.cluster = emptyCluster(metadata));
     const crashed = cluster.nodes().flatMap(({ name, isRunning }) => (isRunning ? [] : [name]));
     if (crashed.length > 0) empty.crash(crashed);
-    const cleared = writer.clear(empty, clear);
+    const cleared = writer.clear(empty, clear, durability);
     cluster.free();
     this.onChange();
     return { error: await cleared };
@@ -210,8 +211,9 @@ export class SavedStore {
     if (this.#closed.signal.aborted) return;
     // An elected owner must not go on, or it would run later calls before those that the loss has refused are sent again.
     if (loss === 'cleared' && !this.staleness && !this.#onDeposed) {
-      const { metadata } = this.#contents;
-      return this.#replace(contentsOf(new Database(this.name), emptyCluster(metadata), metadata, false));
+      const { database, metadata } = this.#contents;
+      const next = new Database(this.name, database.durability);
+      return this.#replace(contentsOf(next, emptyCluster(metadata), metadata, false));
     }
     const problem =
       'is being loaded again, because another page may have changed it; wait for flush(), or use a client';
@@ -230,9 +232,10 @@ export class SavedStore {
       this.#unlock = await lock(this.name, 'reload', { signal });
       const hasUnsaved = await writer.retry();
       if (hasUnsaved) await database.confirm();
+      const options = { nodes: metadata.nodes, durability: database.durability, onDamage: this.#onDamage, signal };
       // If nobody else has claimed the store, memory has the only copy of those writes.
       if (hasUnsaved && !database.loss) this.staleness = undefined;
-      else this.#replace(await loadContents(this.name, { nodes: metadata.nodes, onDamage: this.#onDamage, signal }));
+      else this.#replace(await loadContents(this.name, options));
     } catch (cause) {
       if (signal.aborted) return;
       this.staleness = storageError(this.name, cause);
@@ -273,7 +276,7 @@ function contentsOf(database, cluster, metadata, isMetadataSaved) {
  * @param {Promise<unknown>} [download]
  */
 async function loadContents(name, options, download) {
-  const database = new Database(name);
+  const database = new Database(name, options.durability);
   let contents;
   try {
     const { cluster, metadata, isMetadataSaved } = await load(database, options, download);

@@ -35,7 +35,7 @@ export class SavedTransport extends StoreTransport {
     const written = [...operations.keys()].filter((index) => hasWritten(operations[index], results[index]));
     const keys = written.map((index) => operations[index].key);
     const [failures, unconfirmed] = await Promise.all([
-      keys.length > 0 ? awaitStorage(this.#saved.writer.commit(keys), request, true) : [],
+      keys.length > 0 ? awaitStorage(this.#saved.writer.commit(keys, request.durability), request, true) : [],
       keys.length < operations.length ? this.#confirm(request) : undefined,
     ]);
     const outcomes = results.map((result) => unconfirmed ?? result);
@@ -74,7 +74,7 @@ export class SavedTransport extends StoreTransport {
     // The store may have been closed while the call waited.
     this.checkOpen();
     this.clears.latest = this.clears.next(request);
-    return awaitStorage(this.#saved.clear(this.clears.latest), request, true);
+    return awaitStorage(this.#saved.clear(this.clears.latest, request.durability), request, true);
   }
 
   /**

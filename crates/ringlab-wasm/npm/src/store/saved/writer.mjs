@@ -7,6 +7,7 @@ import { isLeaving } from './page.mjs';
 /** @import { Store as RawStore } from '#wasm' */
 /** @import { ClientError } from '../../client/errors.mjs' */
 /** @import { Failure } from '../../client/transport.js' */
+/** @import { Durability } from '../../store.js' */
 /** @import { Clear } from '../clears.mjs' */
 /** @import { Change, Database, Metadata, Pacing } from './database.mjs' */
 
@@ -14,6 +15,7 @@ import { isLeaving } from './page.mjs';
  * @typedef {object} Batch
  * @property {Promise<Map<string, Failure>>} failures By the `nameOf` each key that was not saved.
  * @property {(Uint8Array | string)[]} awaited The keys whose failure a client will report.
+ * @property {Durability} [durability] The strictest that a client has asked for. By default it is the database's.
  * @property {boolean} [isFlush] Whether a caller will report any failure.
  * @property {boolean} [isRetry] Whether it also tries the writes that have failed before.
  * @property {boolean} [wasHurried] Whether `hurry` may have saved some of it.
@@ -89,9 +91,11 @@ export class Writer {
   /**
    * Waits until the changes so far have been tried, and gives the failure of each of `keys`, if any.
    * @param {(Uint8Array | string)[]} keys
+   * @param {Durability} [durability]
    */
-  async commit(keys) {
+  async commit(keys, durability = this.#database.durability) {
     const batch = this.#nextBatch();
+    if (batch.durability !== 'strict') batch.durability = durability;
     batch.awaited.push(...keys);
     const failures = await batch.failures;
     return failures.size === 0 ? [] : keys.map((key) => failures.get(nameOf(key)) ?? failures.get(ALL_RECORDS));
@@ -101,11 +105,12 @@ export class Writer {
    * Replaces the changes so far with one that deletes all records, and gives its failure, if any.
    * @param {RawStore} cluster The empty one, whose changes follow.
    * @param {Clear} clear
+   * @param {Durability | undefined} durability
    */
-  async clear(cluster, clear) {
+  async clear(cluster, clear, durability) {
     this.#cluster = cluster;
     this.#restart(clear, undefined);
-    return (await this.commit([ALL_RECORDS]))[0];
+    return (await this.commit([ALL_RECORDS], durability))[0];
   }
 
   /**
@@ -121,10 +126,10 @@ export class Writer {
    * @template T
    * @param {Map<string, string | undefined>} records
    * @param {Clear | undefined} clear Given if they replace all others.
-   * @param {Pacing} pacing
+   * @param {Pacing & { durability?: Durability }} options
    * @param {(isAttached: boolean) => T} onCommit Applies the import to the cluster, unless that has been freed.
    */
-  async writeImport(records, clear, pacing, onCommit) {
+  async writeImport(records, clear, options, onCommit) {
     while (this.busy) await this.busy;
     /** @type {Change[]} A failed clear has to be saved first, with the writes that followed it. */
     const first = clear || this.#failed.has(ALL_RECORDS) ? [[ALL_RECORDS, undefined]] : [];
@@ -133,7 +138,7 @@ export class Writer {
     const turn = new Promise((resolve) => (end = () => resolve(undefined)));
     [this.busy, this.isWritingImport] = [turn, true];
     try {
-      await this.#database.writeInSteps([...first, ...retries, ...records], clear, pacing);
+      await this.#database.writeInSteps([...first, ...retries, ...records], clear, options);
       for (const key of this.#failed.keys())
         if (key !== METADATA && (first.length > 0 || records.has(key))) this.#failed.delete(key);
       // Only expiries can be pending, and those are of the former data.
@@ -164,7 +169,7 @@ export class Writer {
     const isWritten = this.#next.wasHurried && !this.#pending.has(ALL_RECORDS);
     const changes = [...(isWritten ? this.#pendingMetadata() : this.#pending), ...this.#takeChanges()];
     this.#next.wasHurried = true;
-    if (changes.length > 0) this.#database.writeAtOnce(changes).catch(() => {});
+    if (changes.length > 0) this.#database.writeAtOnce(changes, this.#next.durability).catch(() => {});
   }
 
   /** Takes the cluster's last changes, so that it can be freed at once. */
@@ -233,8 +238,8 @@ export class Writer {
     this.#pending.clear();
     for (const [key] of changes) this.#failed.delete(key);
     const retries = batch.isRetry ? this.#failedChanges() : [];
-    await this.#save(changes);
-    await this.#save(retries);
+    await this.#save(changes, batch.durability);
+    await this.#save(retries, batch.durability);
     if (this.#failed.size === 0) this.unreported = undefined;
     else if (!batch.isRetry && performance.now() - this.#failedAt > RETRY_INTERVAL_MS) this.#nextBatch().isRetry = true;
     if (this.busy === batch.failures) this.busy = undefined;
@@ -244,12 +249,13 @@ export class Writer {
   /**
    * Saves as many of the changes as it can. A refused transaction is split: the deletes go first, and the largest records last.
    * @param {Change[]} changes
+   * @param {Durability | undefined} durability
    */
-  async #save(changes) {
+  async #save(changes, durability) {
     const parts = changes.length > 0 ? [changes] : [];
     for (let refusals = 0, part; (part = parts.pop());) {
       try {
-        await this.#database.write(part);
+        await this.#database.write(part, durability);
         for (const [key] of part) this.#failed.delete(key);
       } catch (cause) {
         refusals += 1;

@@ -53,8 +53,8 @@ class TabClient extends Client {
    * @param {Member} member
    * @param {ConnectOptions} options
    */
-  constructor(transport, member, { timeout, merge }) {
-    super(transport, { timeout, merge });
+  constructor(transport, member, { timeout, merge, durability = 'strict' }) {
+    super(transport, { timeout, merge }, durability);
     this.#leave = () => transport.leave(member);
   }
 
@@ -150,7 +150,8 @@ class TabTransport {
 
   /** @type {Transport['execute']} */
   execute(operations, request) {
-    return this.#peer.call({ method: 'execute', operations, r: request.r, w: request.w }, request);
+    const { r, w, durability } = request;
+    return this.#peer.call({ method: 'execute', operations, r, w, durability }, request);
   }
 
   /** @type {Transport['list']} */
@@ -170,12 +171,14 @@ class TabTransport {
 
   /** @type {NonNullable<Transport['clear']>} */
   clear(request) {
-    return this.#peer.call({ method: 'clear', startedAt: request.startedAt }, request);
+    const { startedAt, durability } = request;
+    return this.#peer.call({ method: 'clear', startedAt, durability }, request);
   }
 
   /** @type {NonNullable<Transport['import']>} */
   import(backup, mode, request) {
-    return this.#peer.call({ method: 'import', backup, mode, startedAt: request.startedAt }, request);
+    const { startedAt, durability } = request;
+    return this.#peer.call({ method: 'import', backup, mode, startedAt, durability }, request);
   }
 
   /** @type {NonNullable<Transport['export']>} */

@@ -1,6 +1,6 @@
 // What the peers of a store must agree on. `protocol.d.ts` has their messages.
 
-export const PROTOCOL = 3;
+export const PROTOCOL = 4;
 
 /**
  * Names both the store's channel, and the Web Lock that elects its owner.

@@ -154,8 +154,9 @@ export class Owner {
   async #run({ task, from: peer, number }, cancel, reply) {
     const { saved, transport } =
       /** @type {{ saved: SavedStore, transport: SavedTransport }} Peers wait for `isReady`. */ (this.#store);
+    const { r, w, durability } = task;
     // The caller keeps the time.
-    const request = { address: 0, timeout: Infinity, signal: cancel?.signal, r: task.r, w: task.w, peer };
+    const request = { address: 0, timeout: Infinity, signal: cancel?.signal, r, w, durability, peer };
     if (task.method === 'execute') return transport.execute(task.operations, request);
     if (task.method === 'list') return transport.list(task.query, request);
     if (task.method === 'clear') return transport.clear({ ...request, startedAt: task.startedAt });

@@ -4,7 +4,7 @@
 // Releases meet when a site is updated. So `Ping`, `Announcement` and the names in `names.mjs` must never change, and a change
 // to anything else needs a new `PROTOCOL`. The exception is a new message that a peer can do without, since older ones ignore it.
 
-import type { Backup, Failure, ImportMode, ListQuery, ListState, Operation, WatchedKey } from '../../client/transport.js';
+import type { Backup, Failure, ImportMode, ListQuery, ListState, Operation, Request, WatchedKey } from '../../client/transport.js';
 import type { Metadata } from '../saved/database.mjs';
 
 /** Asks the owner to announce itself. */
@@ -25,7 +25,7 @@ export interface Announcement {
   view?: number;
 }
 
-export type Task = { r?: number; w?: number } & (
+export type Task = Pick<Request, 'r' | 'w' | 'durability'> & (
   /** Checks that the peer could load the store with its options. */
   | { method: 'connect'; options?: Metadata }
   | { method: 'execute'; operations: Operation[] }
@@ -53,7 +53,7 @@ export type ToPeer =
   | Announcement
   /** The owner has loaded, imported or exported more of the store. */
   | { type: 'progress'; id: string }
-  /** How much of the peer's import is done, from 0 to 1. Owners of release 0.9.0 do not send it. */
+  /** How much of the peer's import is done, from 0 to 1. */
   | { type: 'importing'; number: number; fraction: number | undefined }
   /** The store was emptied. A peer's later calls must count as begun after `time`. */
   | { type: 'cleared'; time: number }

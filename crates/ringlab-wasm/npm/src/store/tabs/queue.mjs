@@ -262,6 +262,7 @@ const canShare = (request, next) =>
   next.method === 'execute' &&
   request.r === next.r &&
   request.w === next.w &&
+  request.durability === next.durability &&
   (!isWrite(next) || isWrite(request));
 
 /**
