@@ -238,12 +238,13 @@ export interface Client<K extends Key = Key> {
   /**
    * Gives a key's entry, or `undefined` if it is missing, and then its latest state after each change,
    * deletion or expiry. It may skip intermediate states, but never goes backwards or misses the last
-   * one. It keeps trying while the store is unreachable.
+   * one. No state is older than a write that this client has begun. It keeps trying while the store is unreachable.
    */
   watch(key: K, options?: WatchOptions<K>): AsyncGenerator<Entry | undefined, void, undefined>;
   /**
    * Gives what `entries` would as an array, at once and after each change, deletion or expiry. It may skip intermediate
-   * states, but never misses the last one. A server and a simulation are polled once a second.
+   * states, but never misses the last one, and follows this client's writes as `watch` does.
+   * A server and a simulation are polled once a second.
    */
   watchEntries(prefix?: Key, options?: WatchEntriesOptions<K>): AsyncGenerator<ListedEntry<K>[], void, undefined>;
   /**

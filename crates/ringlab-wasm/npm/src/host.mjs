@@ -1,4 +1,4 @@
-// What the simulation and the store use of the runtime. The bundles also load in browsers, so they import no Node module.
+// What the client, the simulation and the store use of the runtime. The bundles also load in browsers, so they import no Node module.
 
 /** @type {Partial<typeof globalThis>} The edge runtime of Next.js defines the APIs that it lacks as functions that throw. */
 const runtime = 'EdgeRuntime' in globalThis ? {} : globalThis;
@@ -40,6 +40,9 @@ export function inAdjacentTasks(first, second) {
     setTimeout(second);
   }
 }
+
+/** @returns {Promise<void>} */
+export const nextTask = () => new Promise((resolve) => inAdjacentTasks(resolve, () => {}));
 
 /** @param {string} name */
 export function environmentVariable(name) {

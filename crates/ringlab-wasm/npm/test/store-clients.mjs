@@ -28,6 +28,7 @@ export function storeClients(folder) {
   closedStores(filled);
   imports(filled, require('ringlab/client').connect);
   longReads(filled);
+  ownWrites(filled);
 }
 
 function order(Store) {
@@ -225,16 +226,68 @@ function longReads(filled) {
     }
   });
 
-  check('store client: a long export or live list is one snapshot, although other tasks write meanwhile', async () => {
-    const store = filled(10_000);
-    const [db, backup, lists] = [store.connect(), store.export(), store.connect().watchEntries()];
+  check(
+    'store client: a long export is one snapshot, and a long live list includes the writes made meanwhile',
+    async () => {
+      const store = filled(10_000);
+      const [db, backup, lists] = [store.connect(), store.export(), store.connect().watchEntries()];
+      let isRead = false;
+      const [reading, listing] = [db.export().finally(() => (isRead = true)), lists.next()];
+      let tasks = 0;
+      for (; !isRead; tasks += 1) await nextTask().then(() => store.put(`key/0${9999 - tasks}`, 'new'));
+      assert.ok(tasks > 2 && (await reading) === backup);
+      assert.deepEqual((await listing).value, store.entries());
+    },
+  );
+}
+
+function ownWrites(filled) {
+  check(
+    'store client: no state is older than a write of any client or of the store, whenever that is made',
+    async () => {
+      const backupOf = (text) => JSON.stringify({ key: 'k', siblings: [{ value: btoa(text) }] });
+      for (const write of [
+        (store, text) => store.put('k', text),
+        (store, text) => store.import(backupOf(text)),
+        (store, text) => store.connect().put('k', text),
+        (store, text) => store.connect().update('k', async () => text),
+        (store, text) => store.connect().import(new Blob([backupOf(text)])),
+        (store) => store.connect().clear(),
+      ]) {
+        const store = filled(0);
+        const [db, seen] = [store.connect(), []];
+        let latest;
+        const loops = [db.watch('k'), db.watchEntries()].map(async (states) => {
+          for await (const state of states) seen.push([[state].flat()[0]?.text(), latest]);
+        });
+        for (let ticks = 0; ticks < 60; ticks += 1) {
+          store.put('k', (latest = `before ${ticks}`));
+          for (let tick = 0; tick < ticks; tick += 1) await undefined;
+          latest = write.length === 2 ? `after ${ticks}` : undefined;
+          await write(store, latest);
+          for (let task = 0; task < 4; task += 1) await nextTask();
+        }
+        await Promise.all([db.close(), ...loops]);
+        assert.deepEqual(
+          [seen.filter(([text, expected]) => text !== expected), seen.at(-1)[0]],
+          [[], latest],
+          `${write}`,
+        );
+      }
+    },
+  );
+
+  check('store client: writes to other keys do not pause a watch, and a paused one obeys its signal', async () => {
+    const [db, stop] = [filled(1).connect(), new AbortController()];
     let isRead = false;
-    const reading = Promise.all([db.export(), lists.next()]).finally(() => (isRead = true));
-    let tasks = 0;
-    for (; !isRead; tasks += 1) await nextTask().then(() => store.put(`key/0${9999 - tasks}`, 'new'));
-    const [exported, { value: first }] = await reading;
-    assert.ok(tasks > 2 && exported === backup);
-    assert.deepEqual([first.length, first.filter((entry) => entry.text() !== 'old')], [10_000, []]);
-    assert.deepEqual((await lists.next()).value, store.entries());
+    const firsts = [db.watch('key/00000'), db.watchEntries('key/')].map((states) => states.next());
+    Promise.all(firsts).then(() => (isRead = true));
+    for (let puts = 0; !isRead; puts += 1) assert.ok((await db.put('other', 'x')) && puts < 10_000);
+
+    db.import(Object.assign(new Blob([]), { arrayBuffer: () => new Promise(() => {}) }));
+    const paused = db.watch('other', { signal: stop.signal }).next();
+    await nextTask();
+    stop.abort();
+    await assert.rejects(paused, { code: 'aborted' });
   });
 }

@@ -486,8 +486,8 @@ function liveLists(create) {
         else store.put(key, String(step), { ttl: kind === 3 ? 1 : undefined });
         if (step % 2 === 0) await undefined;
       }
-      // A response can be put off until the next task.
-      await nextTask().then(nextTask);
+      // A read and its repetition can each be put off until the next task, and the state then gets a task of its own.
+      for (let task = 0; task < 4; task += 1) await nextTask();
       assert.deepEqual(
         latest,
         ranges.map((options) => store.entries('a', options)),

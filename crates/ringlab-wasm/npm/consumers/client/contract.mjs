@@ -281,6 +281,42 @@ const cases = {
     await fails(pending, 'aborted');
   },
 
+  async "a watch or live list gives no state that is older than its client's writes"({ connect, sleep, conditions }) {
+    const db = connect();
+    const writes = [
+      (text) => db.put('typed/note', text),
+      (text) => db.batch([{ op: 'put', key: 'typed/note', value: text }]),
+      ...(conditions ? [(text) => db.update('typed/note', () => text), () => db.increment('typed/note')] : []),
+      () => db.delete('typed/note'),
+    ];
+    for (const states of [db.watch('typed/note'), db.watchEntries('typed/')]) {
+      await states.next();
+      for (const [index, write] of writes.entries()) {
+        const next = states.next();
+        await sleep(5);
+        // The second write begins while the state of the first is on its way.
+        await db.put('typed/note', `${10 * index}`);
+        const written = write(`${10 * index + 1}`);
+        equal([(await next).value].flat()[0]?.text(), write === writes.at(-1) ? undefined : `${10 * index + 1}`);
+        await written;
+      }
+      await states.return();
+    }
+  },
+
+  async "a watch goes on after its client's write has failed, and while an update awaits it"({ connect, conditions }) {
+    if (!conditions) return;
+    const [db, other] = [connect(), connect()];
+    const watch = db.watch('awaited');
+    await watch.next();
+    const next = watch.next();
+    await other.put('awaited', 'first');
+    await fails(db.put('awaited', 'refused', { ifAbsent: true }), 'precondition_failed');
+    await db.update('awaited', async () => `after ${(await next).value.text()}`);
+    equal((await watch.next()).value.text(), 'after first');
+    await watch.return();
+  },
+
   async 'many watches leave room for other requests'({ connect }) {
     const db = connect();
     const watches = range(20).map((index) => db.watch(`crowd:${index}`));

@@ -19,6 +19,7 @@ import { keptType, mergedEntry, siblingsError, toSiblings } from './entries.mjs'
 import { ClientError, aborted, invalidArgument, quoteKey, requestError, wasCleared } from './errors.mjs';
 import { PAGE_LIMIT, openCursor, pages, sealCursor } from './listing.mjs';
 import { LiveList } from './live-list.mjs';
+import { OwnWrites } from './own-writes.mjs';
 import { link } from './semaphore.mjs';
 import { Sender, isTransient } from './sender.mjs';
 import { Turns, isPromise } from './turns.mjs';
@@ -26,10 +27,19 @@ import { Entry, decodeKey } from './value.mjs';
 import { Watcher } from './watcher.mjs';
 
 /** @import * as api from '../client.js' */
-/** @import { Failed, Failure, Operation, Request, Result, Scope, Success, Suspend, Transport } from './transport.js' */
+/** @import { Failed, Failure, ListItem, Operation, Request, Result, Scope, Success, Suspend, Transport } from './transport.js' */
 /** @import { Turn } from './turns.mjs' */
 
 /** @typedef {ReturnType<typeof listQuery>} Range */
+/**
+ * What a watch follows.
+ * @template Found, State
+ * @typedef {object} Source
+ * @property {(misses: number) => Promise<void>} [pause] Precedes each read.
+ * @property {(mayWait: boolean) => Promise<(Found & { error?: undefined, version: string | number }) | Failed>} read
+ *   Gives the current state, or may wait until it differs from the previous one.
+ * @property {(found: Found) => State | Promise<State>} convert
+ */
 
 const UPDATE_ATTEMPTS = 100;
 const UPDATE_BACKOFF_MS = 10;
@@ -49,6 +59,7 @@ export class Client {
   #sender;
   #turns;
   #watcher;
+  #ownWrites;
   #merge;
   #isClosed = false;
   /** @type {Set<Promise<unknown>>} */
@@ -67,6 +78,7 @@ export class Client {
     this.#sender = new Sender(transport, { ...options, durability });
     this.#turns = new Turns(transport);
     this.#watcher = new Watcher(transport, this.#sender);
+    this.#ownWrites = transport.ownWrites ?? new OwnWrites(transport);
     this.#merge = options.merge;
   }
 
@@ -117,7 +129,11 @@ export class Client {
       }
     };
     return this.#call(async () => {
-      const outcome = await (order ? order.runUpdate(read, this, limits, run) : run((result) => result));
+      const outcome = await this.#ownWrites.run([read.key], (release) =>
+        order
+          ? order.runUpdate(read, this, limits, (suspend) => run((result) => release(suspend(result))))
+          : run(release),
+      );
       if (outcome && 'error' in outcome) throw requestError('update', read.key, outcome.error);
       return outcome;
     });
@@ -199,7 +215,10 @@ export class Client {
       const startedAt = this.#transport.order?.now();
       const checked = Array.from(operations, batchOperation);
       for (const operation of checked) operation.startedAt = startedAt;
-      const results = await sendBatch(this.#transport, this.#sender, checked, options);
+      const written = checked.filter(({ op }) => op !== 'get').map(({ key }) => key);
+      const results = await this.#ownWrites.run(written, () =>
+        sendBatch(this.#transport, this.#sender, checked, options),
+      );
       for (const [index, operation] of checked.entries())
         outcomes.push(await this.#toOutcome(operation, results[index], options));
       return outcomes;
@@ -305,7 +324,8 @@ export class Client {
     const request = { ...this.#sender.requestOf(options), startedAt: this.#transport.order?.now(), onProgress };
     // A clear ends the updates and batches in progress, and so need not wait for them.
     const scope = method === 'clear' ? 'nothing' : 'store';
-    const outcome = await this.#call(() => this.#inOrder(scope, options, () => send(request)));
+    const run = () => this.#inOrder(scope, options, () => send(request));
+    const outcome = await this.#call(() => (method === 'export' ? run() : this.#ownWrites.run(undefined, run)));
     if (outcome.error) throw requestError(method, undefined, outcome.error);
     return /** @type {T} */ (outcome);
   }
@@ -330,7 +350,8 @@ export class Client {
   async #execute(action, operation, options) {
     if (operation.op !== 'get') operation.startedAt = this.#transport.order?.now();
     const operations = [operation];
-    const outcome = await this.#inOrder(operations, options, () => this.#sender.execute(operations, options));
+    const run = () => this.#inOrder(operations, options, () => this.#sender.execute(operations, options));
+    const outcome = await (operation.op === 'get' ? run() : this.#ownWrites.run([operation.key], run));
     return unwrap(action, operation, Array.isArray(outcome) ? outcome[0] : outcome);
   }
 
@@ -412,12 +433,18 @@ export class Client {
     const subscription = this.#watcher.subscribe(key);
     /** @type {string | undefined} */
     let after;
-    const next = () => subscription.next(after, stop.signal);
-    try {
-      for await (const found of this.#follow('watch', key, next, options, stop)) {
+    /** @type {Source<{ found: Success }, api.Entry | undefined>} */
+    const source = {
+      async read(mayWait) {
+        const found = await subscription.next(mayWait ? after : undefined, stop.signal);
+        if (found.error) return found;
         after = found.etag ?? MISSING;
-        yield await this.#toEntry(key, found, options);
-      }
+        return { found, version: after };
+      },
+      convert: ({ found }) => this.#toEntry(key, found, options),
+    };
+    try {
+      yield* this.#follow('watch', key, source, options, stop);
     } finally {
       subscription.close();
     }
@@ -429,57 +456,82 @@ export class Client {
    * @param {AbortController} stop
    * @returns {AsyncGenerator<api.ListedEntry[], void, undefined>}
    */
-  async *#watchEntries(range, options, stop) {
+  #watchEntries(range, options, stop) {
     const list = new LiveList(this.#transport, this.#sender, range, { ...options, signal: stop.signal });
-    for await (const { items } of this.#follow('watchEntries', range.prefix, () => list.next(), options, stop)) {
-      const entries = [];
-      for (const { key, found } of items) {
-        if ((entries.length + 1) % ENTRIES_PER_TASK === 0) await this.#transport.nextTask?.();
-        const entry =
-          found.siblings?.length === 1
-            ? new Entry(found.siblings[0], found)
-            : await this.#toEntry(keyBytes('key', key), found, options);
-        if (entry) entries.push(Object.assign(entry, { key }));
-      }
-      if (!stop.signal.aborted) yield entries;
-    }
+    /** @type {Source<{ items: ListItem[] }, api.ListedEntry[]>} */
+    const source = {
+      pause: (misses) => list.pause(misses),
+      read: (mayWait) => list.read(mayWait),
+      convert: ({ items }) => this.#toEntries(items, options),
+    };
+    return this.#follow('watchEntries', range, source, options, stop);
   }
 
   /**
-   * Gives each state that `next` finds, and tries again after a temporary failure.
-   * @template {{ error?: undefined }} T
+   * @param {ListItem[]} items
+   * @param {api.GetOptions} options
+   */
+  async #toEntries(items, options) {
+    const entries = [];
+    for (const { key, found } of items) {
+      if ((entries.length + 1) % ENTRIES_PER_TASK === 0) await this.#transport.nextTask?.();
+      const entry =
+        found.siblings?.length === 1
+          ? new Entry(found.siblings[0], found)
+          : await this.#toEntry(keyBytes('key', key), found, options);
+      if (entry) entries.push(Object.assign(entry, { key }));
+    }
+    return entries;
+  }
+
+  /**
+   * Gives each new state of a source, unless it may be older than a write of the page. Tries again after a temporary failure.
+   * @template Found, State
    * @param {string} method
-   * @param {Uint8Array} key The key or the prefix to name in an error.
-   * @param {() => Promise<T | Failed>} next
+   * @param {Uint8Array | Range} watched
+   * @param {Source<Found, State>} source
    * @param {api.WatchOptions} options
    * @param {AbortController} stop Ends the watch. That is an error only if the application's own signal did it.
-   * @returns {AsyncGenerator<T, void, undefined>}
+   * @returns {AsyncGenerator<State, void, undefined>}
    */
-  async *#follow(method, key, next, options, stop) {
+  async *#follow(method, watched, source, options, stop) {
     this.#checkOpen();
     const { signal } = stop;
     const unlink = link(options.signal, stop);
+    const { guard, unguard } = this.#ownWrites.guard(watched);
     this.#watches.add(stop);
     try {
-      // Its first state includes the page's earlier calls.
-      const { order } = this.#transport;
-      if (order && !order.isIdle) await order.run('store', { timeout: Infinity, signal }, async () => {});
-      for (let failures = 0; ;) {
-        const found = await next();
+      for (let failures = 0, misses = 0, given; ;) {
+        if (source.pause) await source.pause(misses);
+        while (!guard.isIdle && !signal.aborted) await guard.wait(signal);
+        guard.isStale = false;
+        const found = await source.read(misses === 0);
         if (signal.aborted && !options.signal?.aborted) return;
         if (found.error) {
-          const error = requestError(method, key, found.error);
+          const error = requestError(method, 'prefix' in watched ? watched.prefix : watched, found.error);
           if (!isTransient(found.error) && !WATCH_RETRY_CODES.includes(error.code)) throw error;
           await options.onError?.(error);
           await this.#sender.backOff({ round: failures, firstMs: WATCH_BACKOFF_MS, extraMs: error.retryAfter, signal });
           failures += 1;
-        } else {
-          failures = 0;
-          yield found;
+          continue;
         }
+        failures = 0;
+        if (found.version === given) {
+          misses = 0;
+          continue;
+        }
+        misses += 1;
+        if (guard.isStale) continue;
+        const state = await source.convert(found);
+        // In a task of its own, no other code can write between the check and the application's use of the state.
+        await this.#transport.nextTask?.();
+        if (guard.isStale || signal.aborted) continue;
+        [given, misses] = [found.version, 0];
+        yield state;
       }
     } finally {
       this.#watches.delete(stop);
+      unguard();
       unlink();
     }
   }

@@ -1,5 +1,6 @@
 // The transport of `ringlab/client`: `fetch` and real timers.
 
+import { nextTask } from '../host.mjs';
 import { aborted } from './errors.mjs';
 import {
   IS_BROWSER,
@@ -39,6 +40,7 @@ export class HttpTransport {
   watchKeysMax = IS_WORKERD ? 1 : WATCH_KEYS_MAX;
   watchWaitMs = WATCH_WAIT_MS;
   isolatesCalls = IS_WORKERD;
+  nextTask = nextTask;
   #urls;
   #authorization;
   #fetch;

@@ -5,6 +5,8 @@ import { ClientError, requestError } from './errors.mjs';
 /** @import { ListOptions } from '../client.js' */
 /** @import { Failed, ListQuery, Page, Success } from './transport.js' */
 
+/** @typedef {Pick<ListQuery, 'prefix' | 'start' | 'end'>} Range */
+
 /** The default number of keys that `page` gives. */
 export const PAGE_LIMIT = 100;
 /** The default number of keys in one request of a listing. */
@@ -79,4 +81,14 @@ function checksum(bytes) {
 export function isAbove(key, other) {
   const index = key.findIndex((byte, at) => byte !== other[at]);
   return index >= 0 && key[index] > (other[index] ?? -1);
+}
+
+/**
+ * @param {Range} range
+ * @param {Uint8Array} key
+ */
+export function contains({ prefix, start, end }, key) {
+  // Prefixes such as "user/1/" and "user/2/" differ near their ends.
+  for (let index = prefix.length - 1; index >= 0; index -= 1) if (prefix[index] !== key[index]) return false;
+  return !(start && isAbove(start, key)) && (!end?.length || isAbove(end, key));
 }

@@ -42,16 +42,26 @@ export class LiveList {
   }
 
   /**
-   * Gives the listing, once it differs from the one that the previous call gave.
-   * @returns {Promise<{ error?: undefined, items: ListItem[] } | Failed>}
+   * Waits until the next read is due.
+   * @param {number} misses How many reads in a row the page's own writes have made useless.
    */
-  async next() {
+  async pause(misses) {
+    // A store then reads only what was written, but a server the whole list.
+    const isUrgent = this.#transport.watchList ? misses > 0 : misses === 1;
+    if (this.#pauseMs > 0 && !isUrgent) await this.#transport.sleep(this.#pauseMs, this.#options.signal);
+  }
+
+  /**
+   * Gives the listing.
+   * @param {boolean} mayWait Whether a store may wait until it differs from the previous one.
+   * @returns {Promise<{ error?: undefined, items: ListItem[], version: number } | Failed>}
+   */
+  async read(mayWait) {
     const [transport, { signal }] = [this.#transport, this.#options];
     for (;;) {
-      if (this.#pauseMs > 0) await transport.sleep(this.#pauseMs, signal);
       if (signal.aborted) return { error: aborted(signal, false) };
       const request = this.#sender.requestOf(this.#options);
-      const after = this.#digest === undefined ? undefined : { digest: this.#digest, mark: this.#mark };
+      const after = this.#digest === undefined ? undefined : { digest: this.#digest, mark: this.#mark, mayWait };
       const change = await (transport.watchList?.(this.#query, after, request) ?? this.#poll());
       if (change.error) return change;
       if (!change.parts) continue;
@@ -63,7 +73,7 @@ export class LiveList {
       [this.#items, this.#digest] = [items, digestOf([items])];
       if (!transport.watchList) this.#pauseMs = POLL_INTERVAL_MS;
       else this.#pauseMs = items.length < LONG_LIST.keysMin ? 0 : Math.ceil(items.length * LONG_LIST.pauseMsPerKey);
-      if (this.#digest !== after?.digest) return { items };
+      return { items, version: this.#digest };
     }
   }
 

@@ -2,6 +2,7 @@
 // `ringlab/testing` with a simulated cluster in virtual time, and `ringlab/store` with a cluster in memory.
 
 import type { Durability, Imported } from '../store.js';
+import type { OwnWrites } from './own-writes.mjs';
 
 export interface Transport {
   /** Names the store when a client is logged. */
@@ -18,6 +19,8 @@ export interface Transport {
   readonly keepsOrder?: boolean;
   /** Orders the calls of all its clients. Only a `Store` has one. */
   readonly order?: Order;
+  /** The writes of all its clients. Without it, each client follows only its own. */
+  readonly ownWrites?: OwnWrites;
   /** Throws if the store has been closed. */
   checkOpen?(): void;
   /**
@@ -38,7 +41,7 @@ export interface Transport {
   /** Gives the text of a backup in parts. */
   export?(prefix: Uint8Array, request: Request): Promise<{ error?: undefined; parts: string[] } | Failed>;
   import?(backup: Backup, mode: ImportMode, request: Request): Promise<ImportResult>;
-  /** Lets the page run other tasks. */
+  /** Resolves in a task of its own. A simulation needs none, because it gives each response one. */
   nextTask?(): Promise<void>;
   /** Like `sleep`, but starts again whenever a request is answered. */
   sleepUntilStalled?(ms: number, signal: AbortSignal | undefined): Promise<void>;
@@ -201,6 +204,8 @@ export interface ListMark {
 export interface ListState {
   digest: number;
   mark: ListMark | undefined;
+  /** If false, the store answers at once, with an empty patch if nothing has changed. */
+  mayWait: boolean;
 }
 
 export interface ListChange {

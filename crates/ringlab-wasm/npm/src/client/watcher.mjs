@@ -137,6 +137,7 @@ class SharedPoll {
     while (this.#waiters.size > 0) {
       // Lets the watches that have just been answered come back before the next request.
       await this.#transport.sleep(0, undefined);
+      await this.#transport.nextTask?.();
       if (this.#waiters.size > 0) await this.#poll([...this.#waiters]);
     }
     this.#isRunning = false;

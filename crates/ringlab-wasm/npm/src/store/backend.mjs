@@ -4,6 +4,7 @@ import { Store as RawStore } from '#wasm';
 
 import { TEXT_TYPE } from '../client/data.mjs';
 import { PAGE_SIZE } from '../client/listing.mjs';
+import { OwnWrites } from '../client/own-writes.mjs';
 import { ready } from '../instance.mjs';
 import { clockOf, storeArguments } from './arguments.mjs';
 import { getPlain, writePlain } from './plain.mjs';
@@ -33,6 +34,7 @@ export class Backend {
   /** How far `advance` has put the cluster ahead of the system's clock. Undefined if its clock is virtual. */
   lead;
   watches = new Watches();
+  ownWrites = new OwnWrites();
 
   /**
    * @param {() => RawStore} binding Gives the present cluster, or throws `FREED`.
@@ -117,6 +119,7 @@ export class Backend {
     this.saved?.writer.schedule();
     // They do that in a later microtask. Even a write that fails may have changed the key.
     this.watches.wakeKey(key);
+    this.ownWrites.note(key);
     const { value, contentType, ttl, expiresAt, context, ifMatch, ifAbsent = false, by = 1 } = operation;
     if (op === 'increment') return cluster.increment(key, by, ttl, r, w);
     if (op === 'touch') return { expiresAt: cluster.touch(key, /** @type {number} */ (ttl), r, w) };
@@ -137,7 +140,7 @@ export class Backend {
   executeText(key, value) {
     const cluster = this.cluster();
     if (value === undefined) return getPlain(cluster, key);
-    if (this.watches.needsKeys) return undefined;
+    if (this.watches.needsKeys || this.ownWrites.isWatched) return undefined;
     this.saved?.writer.schedule();
     return writePlain(cluster, key, TEXT_TYPE, value);
   }

@@ -1,7 +1,7 @@
 // Runs long work without blocking the page. The work is a generator, which yields wherever it can be interrupted.
 
 import { aborted } from '../client/errors.mjs';
-import { inAdjacentTasks } from '../host.mjs';
+import { nextTask } from '../host.mjs';
 import { isFailure } from './reply.mjs';
 
 /** @import { Failed, Request } from '../client/transport.js' */
@@ -13,9 +13,6 @@ import { isFailure } from './reply.mjs';
 
 /** How long the work goes on before other tasks get a turn. */
 const TASK_MS = 8;
-
-/** @returns {Promise<void>} */
-export const nextTask = () => new Promise((resolve) => inAdjacentTasks(resolve, () => {}));
 
 /**
  * Runs all steps without a pause.

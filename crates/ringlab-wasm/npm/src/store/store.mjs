@@ -226,6 +226,7 @@ export class Store extends Handle {
   import(backup, options = {}) {
     const [mode, bytes] = [checkedImportMode(options), toBytes('the backup', backup, true)];
     const imported = this.#administer('import', (cluster) => importAtOnce(cluster, bytes, mode));
+    this.#backend.ownWrites.note();
     if (mode.replace) this.#transport.noteReplacement();
     return imported;
   }

@@ -2,6 +2,7 @@
 
 import { CLEARED, aborted } from '../client/errors.mjs';
 import { digestOf } from '../client/live-list.mjs';
+import { nextTask } from '../host.mjs';
 import { Draft, exportSteps, importAtOnce, isFile, readFile } from './backup.mjs';
 import { Clears } from './clears.mjs';
 import { ImportQueue } from './import-queue.mjs';
@@ -9,7 +10,7 @@ import { listSteps, nextExpiry, readPatch } from './list-reader.mjs';
 import { CallOrder } from './order.mjs';
 import { Pacer } from './pacer.mjs';
 import { ListReply, decodeVersions, isFailure } from './reply.mjs';
-import { nextTask, runInTasks } from './steps.mjs';
+import { runInTasks } from './steps.mjs';
 import { REAL_TIMERS, firstOf, timer } from './waiting.mjs';
 
 /** @import { Backup, Failed, ImportMode, ImportResult, Operation, Request, Result, Transport } from '../client/transport.js' */
@@ -35,6 +36,7 @@ export class StoreTransport {
   constructor(backend) {
     this.#backend = backend;
     this.order = new CallOrder({ isSaved: backend.saved !== undefined });
+    this.ownWrites = backend.ownWrites;
     this.description = backend.saved?.name ?? 'in memory';
   }
 
@@ -60,9 +62,7 @@ export class StoreTransport {
   }
 
   /** @type {Transport['watch']} */
-  async watch([{ key, after }], _waitMs, request) {
-    const { signal } = request;
-    if (after === undefined && !this.#requests.isIdle) await this.#awaitEarlierCalls(request);
+  async watch([{ key, after }], _waitMs, { signal }) {
     while (!signal?.aborted) {
       if (this.#backend.saved?.staleness) return { changes: [] };
       const result = attempt(() => decodeVersions(this.#backend.cluster().readWatched(key)));
@@ -75,9 +75,7 @@ export class StoreTransport {
   }
 
   /** @type {NonNullable<Transport['watchList']>} */
-  async watchList(query, after, request) {
-    const { signal, r } = request;
-    if (after === undefined && !this.#requests.isIdle) await this.#awaitEarlierCalls(request);
+  async watchList(query, after, { signal, r }) {
     const backend = this.#backend;
     const { watches, saved } = backend;
     let mark = after?.mark;
@@ -93,7 +91,7 @@ export class StoreTransport {
         continue;
       }
       if (patch.error) return patch;
-      if (patch.parts[0].length > 0) return this.respond(patch);
+      if (patch.parts[0].length > 0 || !after?.mayWait) return this.respond(patch);
       const { deadline } = patch.mark;
       /** @type {Trigger} No write before the one that wakes it was in the range. */
       const written = (fire) => {
@@ -248,14 +246,6 @@ export class StoreTransport {
       return { keys: reply.keys, values: reply.found, cursor: next };
     });
     return this.respond(page, reply.keys.length);
-  }
-
-  /**
-   * The first state of a watch includes them.
-   * @param {Request} request
-   */
-  #awaitEarlierCalls(request) {
-    return this.#requests.run('read', request, async () => {});
   }
 
   /**

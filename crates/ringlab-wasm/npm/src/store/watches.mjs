@@ -1,10 +1,10 @@
 // The watches that wait for a change in a store. Waking one only makes it read its keys again.
 
-import { isAbove } from '../client/listing.mjs';
+import { contains } from '../client/listing.mjs';
 
-/** @import { ListMark, ListQuery } from '../client/transport.js' */
+/** @import { Range } from '../client/listing.mjs' */
+/** @import { ListMark } from '../client/transport.js' */
 
-/** @typedef {Pick<ListQuery, 'prefix' | 'start' | 'end'>} Range */
 /** @typedef {{ deadline: number, wake: () => void }} Waiter `deadline` is when one of its values next expires, or `Infinity`. */
 
 /** How many of the latest writes are remembered. A list that has missed more is read again as a whole. */
@@ -99,14 +99,4 @@ export class Watches {
     this.wakeExpired(Infinity);
     this.#epoch = undefined;
   }
-}
-
-/**
- * @param {Range} range
- * @param {Uint8Array} key
- */
-function contains({ prefix, start, end }, key) {
-  // Prefixes such as "user/1/" and "user/2/" differ near their ends.
-  for (let index = prefix.length - 1; index >= 0; index -= 1) if (prefix[index] !== key[index]) return false;
-  return !(start && isAbove(start, key)) && (!end?.length || isAbove(end, key));
 }

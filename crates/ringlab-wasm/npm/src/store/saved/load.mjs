@@ -1,9 +1,9 @@
 // Loads a store from its database, in tasks that are short enough to keep a page responsive.
 
 import { ClientError } from '../../client/errors.mjs';
+import { nextTask } from '../../host.mjs';
 import { mergedSettings, storeArguments } from '../arguments.mjs';
 import { createCluster } from '../backend.mjs';
-import { nextTask } from '../steps.mjs';
 import { abortable } from '../waiting.mjs';
 import { storeError } from './errors.mjs';
 import { RecordBatch } from './record-batch.mjs';

@@ -3,14 +3,15 @@
 import { checkRules } from '../../client/arguments.mjs';
 import { Client } from '../../client/client.mjs';
 import { ClientError } from '../../client/errors.mjs';
+import { OwnWrites } from '../../client/own-writes.mjs';
 import { link } from '../../client/semaphore.mjs';
 import { TIMEOUT_MS } from '../../client/sender.mjs';
+import { nextTask } from '../../host.mjs';
 import { loader } from '../../instance.mjs';
 import { CONNECT, mergedSettings } from '../arguments.mjs';
 import { storageError } from '../saved/errors.mjs';
 import { checkSavable } from '../saved/lock.mjs';
 import { isPrerendering, untilOpened } from '../saved/page.mjs';
-import { nextTask } from '../steps.mjs';
 import { REAL_TIMERS, firstOf, steppedTimer, timer, within } from '../waiting.mjs';
 import { Peer } from './peer.mjs';
 
@@ -71,6 +72,7 @@ class TabTransport {
   watchWaitMs = Infinity;
   keepsOrder = true;
   nextTask = nextTask;
+  ownWrites = new OwnWrites();
   #name;
   #peer;
   /** @type {Set<Member>} */
