@@ -10,7 +10,7 @@ import { join } from 'node:path';
 
 import { VIRTUAL_NODES, lookups, median, timed } from './bench/lookups.mjs';
 import { elsewhere } from './bench/published.mjs';
-import { targets } from './bench/targets.mjs';
+import { printTargets, targets } from './bench/targets.mjs';
 import { home } from './test/workspace.mjs';
 
 const COUNTS = [10, 100, 1000];
@@ -61,13 +61,6 @@ async function besideOthers() {
   const checks = targets(tables, results.elsewhere);
   printTargets(checks);
   if (file) writeFileSync(file, `${JSON.stringify({ ...results, targets: checks }, null, 2)}\n`);
-}
-
-function printTargets(checks) {
-  console.log('\n| Measurement | Target | Result | Met |\n|---|---|--:|---|');
-  for (const { what, figure, limit, met } of checks) {
-    console.log(`| ${what} | ${limit} | ${Number(figure.toPrecision(3))} | ${met ? 'yes' : '**no**'} |`);
-  }
 }
 
 function builds(HashRing, hashring, count) {

@@ -1,5 +1,6 @@
-// Measures a saved store in Chromium, with a profile on disk, beside idb-keyval and Dexie. The contenders take turns in each round.
-// Usage, after `node build.mjs`: CHROME=PROGRAM node saved.mjs
+// Measures a saved store in Chromium, with a profile on disk, beside bare IndexedDB, idb-keyval and Dexie. The contenders take
+// turns in each round.
+// Usage, after `node build.mjs`: CHROME=PROGRAM node saved.mjs [--puts], where --puts measures only awaited puts.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,6 +12,7 @@ import { here } from '../paths.mjs';
 import { serve } from '../test/browser.mjs';
 import { median } from './median.mjs';
 import { measureTabs } from './tabs.mjs';
+import { printTargets, savedPutTarget } from './targets.mjs';
 
 const MODULES = ['/dist/store.js', '/node_modules/idb-keyval/dist/index.js'];
 const STORES = [
@@ -28,8 +30,15 @@ async function prepare({ count, bytes, modules }) {
   const [PUTS, name, value] = [50, `${count}`, 'v'.repeat(bytes)];
   const [{ Store }, keyval] = await Promise.all(modules.map((url) => import(url)));
   const theirs = keyval.createStore(name, 'keyval');
+  const bare = await theirs('readonly', (/** @type {IDBObjectStore} */ table) => table.transaction.db);
   const keyOf = (/** @type {number} */ number) => `key:${String(number).padStart(12, '0')}`;
   let puts = 0;
+  /** @param {string} key */
+  const putBare = async (key) => {
+    const transaction = bare.transaction('keyval', 'readwrite', { durability: 'strict' });
+    transaction.objectStore('keyval').put(value, key);
+    await keyval.promisifyRequest(transaction);
+  };
   /** @param {() => Promise<unknown>} task */
   const time = async (task) => {
     const start = performance.now();
@@ -63,7 +72,7 @@ async function prepare({ count, bytes, modules }) {
     /** @param {boolean} isOurs */
     async putRate(isOurs) {
       const db = await Store.connect(name, { wait: true });
-      const put = (/** @type {string} */ key) => (isOurs ? db.put(key, value) : keyval.set(key, value, theirs));
+      const put = (/** @type {string} */ key) => (isOurs ? db.put(key, value) : putBare(key));
       const ms = await time(async () => {
         for (const end = puts + PUTS; puts < end; puts += 1) await put(keyOf((puts * 7919) % count));
       });
@@ -92,23 +101,20 @@ async function awaitedPuts(title, owner, other) {
   const contenders = [
     { name: 'The owner', tab: owner, isOurs: true },
     { name: 'Another tab', tab: other, isOurs: true },
-    { name: 'idb-keyval', tab: owner, isOurs: false },
+    { name: 'Bare IndexedDB, with strict durability', tab: owner, isOurs: false },
   ].map((contender) => ({ ...contender, rates: /** @type {number[]} */ ([]) }));
   for (let round = 0; round < PUT_ROUNDS; round += 1)
     for (const { tab, isOurs, rates } of contenders)
       rates.push(await tab.evaluate((it, ours) => it.putRate(ours), isOurs));
   console.log(`\n| ${title} | Per second | Ratio |\n|---|--:|--:|`);
-  for (const { name, rates } of contenders)
-    console.log(
-      `| ${name} | ${median(rates).toFixed(0)} | ${(median(rates) / median(contenders[2].rates)).toFixed(2)} |`,
-    );
+  const ratios = contenders.map(({ rates }) => median(rates) / median(contenders[2].rates));
+  for (const [index, { name, rates }] of contenders.entries())
+    console.log(`| ${name} | ${median(rates).toFixed(0)} | ${ratios[index].toFixed(2)} |`);
+  return ratios[0];
 }
 
-const server = await serve(here);
-const profile = mkdtempSync(join(tmpdir(), 'ringlab-'));
-const context = await chromium.launchPersistentContext(profile, { executablePath: process.env.CHROME });
-try {
-  const [page, otherPage] = [await context.newPage(), await context.newPage()];
+/** @param {import('@playwright/test').Page} page */
+async function measureOpens(page) {
   console.log(
     '\n| Keys | Bytes each | First get, ms | entries(), ms | Ratio | Longest task, ms |\n|--:|--:|--:|--:|--:|--:|',
   );
@@ -127,12 +133,23 @@ try {
     const cells = [ours.toFixed(0), theirs.toFixed(0), (ours / theirs).toFixed(2), longest || 'under 50'];
     console.log(`| ${store.count} | ${store.bytes} | ${cells.join(' | ')} |`);
   }
+}
+
+const server = await serve(here);
+const profile = mkdtempSync(join(tmpdir(), 'ringlab-'));
+const context = await chromium.launchPersistentContext(profile, { executablePath: process.env.CHROME });
+try {
+  const [page, otherPage] = [await context.newPage(), await context.newPage()];
+  const isPutsOnly = process.argv.includes('--puts');
+  if (isPutsOnly) await (await visit(page, STORES[0])).evaluate((it) => it.fill());
+  else await measureOpens(page);
 
   const [owner, other] = [await visit(page, STORES[0]), await visit(otherPage, STORES[0])];
-  await awaitedPuts('Awaited puts in a new page', owner, other);
+  const ratio = await awaitedPuts('Awaited puts in a new page', owner, other);
   await owner.evaluate((it) => it.warmUp());
   await awaitedPuts('After 10,000 more puts', owner, other);
-  await measureTabs(page, otherPage);
+  if (!isPutsOnly) await measureTabs(page, otherPage);
+  printTargets([savedPutTarget(ratio)]);
 } finally {
   await context.close();
   server.stop();
