@@ -15,6 +15,7 @@ export function savedFaults(folder) {
   ownership(test);
   storage(test);
   durability(test);
+  waits(test);
   time(test);
 }
 
@@ -271,6 +272,71 @@ function durability(test) {
       for (const write of [...WRITES, ...direct]) assert.equal(await usedBy(tab, write), durability ?? 'strict', write);
     }
     assert.match(await tab.evaluate(() => outcome(Store.open('shop', { durability: 'default' }))), /^invalid_argument/);
+  });
+}
+
+function waits(test) {
+  test('a call ends although its transaction gets no event, once the connection has closed', async (tab) => {
+    const seen = await tab.evaluate(async () => {
+      // This is what Chromium does to a transaction that begins while the site's data is being cleared.
+      const loseNext = (name, mode) => {
+        const { transaction } = IDBDatabase.prototype;
+        IDBDatabase.prototype.transaction = function (...args) {
+          const it = transaction.apply(this, args);
+          if (this.name !== name || it.mode !== mode) return it;
+          IDBDatabase.prototype.transaction = transaction;
+          for (const type of ['success', 'error', 'complete', 'abort'])
+            it.addEventListener(type, (event) => event.stopImmediatePropagation(), true);
+          setTimeout(() => this.dispatchEvent(new Event('close')));
+          return it;
+        };
+      };
+      loseNext('ringlab:shop', 'readonly');
+      const db = (await Store.open('shop')).connect({ timeout: Infinity });
+      const source = new Store();
+      // Chromium's quota is checked only for a large import.
+      for (const key of ['photo', 'film']) source.put(key, noise(40_000));
+      const outcomes = [];
+      for (const [name, call] of [
+        ['ringlab:shop', () => db.put('k', 'x')],
+        ['ringlab:shop', () => db.import(source.export({ prefix: 'none' }))],
+        ['probe', () => db.import(source.export())],
+      ]) {
+        loseNext(name, 'readwrite');
+        outcomes.push(await outcome(call()));
+      }
+      return [outcomes, Object.keys((await rows('shop')).records)];
+    });
+    assert.deepEqual(seen, [
+      ['ok', 'ok', 'ok'],
+      ['film', 'k', 'photo'],
+    ]);
+  });
+
+  test("an import's signal ends each of its waits, and frees the store for other writes", async (tab) => {
+    const seen = await tab.evaluate(async () => {
+      const [db, source, never] = [
+        await Store.connect('shop', { timeout: 120_000 }),
+        new Store(),
+        () => new Promise(() => {}),
+      ];
+      source.put('photo', noise(100_000));
+      const outcomes = [];
+      for (const [owner, method] of [
+        [Blob.prototype, 'arrayBuffer'],
+        [navigator.storage, 'estimate'],
+        [navigator.storageBuckets, 'open'],
+        [navigator.storageBuckets, 'delete'],
+      ]) {
+        const [original, stop] = [owner[method], new AbortController()];
+        owner[method] = () => (setTimeout(() => stop.abort()), never());
+        const imported = await outcome(db.import(new Blob([source.export()]), { signal: stop.signal }));
+        owner[method] = original;
+        outcomes.push(`${imported.split(':')[0]} ${await db.increment('count')}`);
+      }
+      return [outcomes, await Array.fromAsync(db.list())];
+    });
+    assert.deepEqual(seen, [['aborted 1', 'aborted 2', 'aborted 3', 'aborted 4'], ['count']]);
   });
 }
 

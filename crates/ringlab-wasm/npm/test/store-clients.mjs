@@ -278,16 +278,19 @@ function ownWrites(filled) {
   );
 
   check('store client: writes to other keys do not pause a watch, and a paused one obeys its signal', async () => {
-    const [db, stop] = [filled(1).connect(), new AbortController()];
+    const [db, stop, stopImport] = [filled(1).connect(), new AbortController(), new AbortController()];
     let isRead = false;
     const firsts = [db.watch('key/00000'), db.watchEntries('key/')].map((states) => states.next());
     Promise.all(firsts).then(() => (isRead = true));
     for (let puts = 0; !isRead; puts += 1) assert.ok((await db.put('other', 'x')) && puts < 10_000);
 
-    db.import(Object.assign(new Blob([]), { arrayBuffer: () => new Promise(() => {}) }));
+    const stalled = Object.assign(new Blob([]), { arrayBuffer: () => new Promise(() => {}) });
+    const imported = db.import(stalled, { signal: stopImport.signal });
     const paused = db.watch('other', { signal: stop.signal }).next();
     await nextTask();
     stop.abort();
     await assert.rejects(paused, { code: 'aborted' });
+    stopImport.abort();
+    await assert.rejects(imported, { code: 'aborted', mayBeStored: false });
   });
 }

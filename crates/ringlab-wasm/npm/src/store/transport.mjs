@@ -11,7 +11,7 @@ import { CallOrder } from './order.mjs';
 import { Pacer } from './pacer.mjs';
 import { ListReply, decodeVersions, isFailure } from './reply.mjs';
 import { runInTasks } from './steps.mjs';
-import { REAL_TIMERS, firstOf, timer } from './waiting.mjs';
+import { REAL_TIMERS, firstOf, timer, within } from './waiting.mjs';
 
 /** @import { Backup, Failed, ImportMode, ImportResult, Operation, Request, Result, Transport } from '../client/transport.js' */
 /** @import { Clear } from './clears.mjs' */
@@ -186,7 +186,10 @@ export class StoreTransport {
    * @returns {Promise<ImportResult>}
    */
   async importInTurn({ backup, mode }, request) {
-    const file = isFile(backup) ? await readFile(backup) : { data: backup, error: undefined };
+    const limits = { timeout: Infinity, signal: request.signal };
+    const file = isFile(backup)
+      ? await within(readFile(backup), limits, () => ({ message: 'the file was not read', mayBeStored: false }))
+      : { data: backup, error: undefined };
     if (file.error) return file;
     const [{ watches }, cluster, draft] = [this.#backend, () => this.#backend.cluster(), new Draft()];
     const { epoch, writes } = watches.revision;

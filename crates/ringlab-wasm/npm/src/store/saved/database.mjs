@@ -5,7 +5,9 @@
 // `metadata` has the nodes and the settings, under the key `store`. The other keys there are those of `fence.mjs`, and
 // `clear`, which says when the store was last emptied. They are optional, and a release that does not know one ignores it.
 
+import { abortable } from '../waiting.mjs';
 import { storageError, storeError } from './errors.mjs';
+import { resultOf, whileOpen } from './events.mjs';
 import { Fence } from './fence.mjs';
 import { issueInSteps } from './long-write.mjs';
 
@@ -97,7 +99,7 @@ export class Database {
   read(issue) {
     return this.#retrying(async () => {
       const transaction = (this.#connection ?? (await this.#connect())).transaction(TABLES);
-      return Promise.all(issue(...tablesOf(transaction)).map(resultOf));
+      return whileOpen(transaction.db, Promise.all(issue(...tablesOf(transaction)).map(resultOf)));
     });
   }
 
@@ -140,7 +142,7 @@ export class Database {
     let [mayHaveCommitted, unlisten] = [false, () => {}];
     const attempt = () => {
       let isIssued = false;
-      return this.#transact({ durability }, (records, metadata, abort) => {
+      return this.#transact({ durability, signal }, (records, metadata, abort) => {
         signal.throwIfAborted();
         const stop = () => abort(signal.reason);
         signal.addEventListener('abort', stop);
@@ -222,12 +224,14 @@ export class Database {
   }
 
   /**
-   * @param {{ mode?: IDBTransactionMode, durability?: Durability }} options
+   * @param {{ mode?: IDBTransactionMode, durability?: Durability, signal?: AbortSignal }} options
+   *   The signal ends the wait for a connection.
    * @param {(records: IDBObjectStore, metadata: IDBObjectStore, abort: (error: unknown) => void) => void} issue
    */
-  async #transact({ mode = 'readwrite', durability = this.durability }, issue) {
-    const transaction = (this.#connection ?? (await this.#connect())).transaction(TABLES, mode, { durability });
-    await new Promise((resolve, reject) => {
+  async #transact({ mode = 'readwrite', durability = this.durability, signal }, issue) {
+    const connection = this.#connection ?? (await abortable(this.#connect(), signal));
+    const transaction = connection.transaction(TABLES, mode, { durability });
+    const ended = new Promise((resolve, reject) => {
       /** @type {DOMException | null | undefined} After `commit`, WebKit has the cause only on the request. */
       let cause;
       /** @param {unknown} error */
@@ -245,6 +249,7 @@ export class Database {
       }
       transaction.oncomplete = () => (cause ? reject(cause) : resolve(undefined));
     });
+    await whileOpen(connection, ended);
   }
 
   /**
@@ -333,16 +338,4 @@ function apply(changes, records, metadata, clear) {
     } else if (record === undefined) records.delete(key);
     else records.put(record, key);
   }
-}
-
-/**
- * @template T
- * @param {IDBRequest<T>} request
- */
-export async function resultOf(request) {
-  await new Promise((resolve, reject) => {
-    request.onsuccess = resolve;
-    request.onerror = () => reject(request.error);
-  });
-  return request.result;
 }

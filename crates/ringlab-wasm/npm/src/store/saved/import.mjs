@@ -5,6 +5,7 @@ import { aborted } from '../../client/errors.mjs';
 import { link } from '../../client/semaphore.mjs';
 import { Draft, isFile, readFile } from '../backup.mjs';
 import { runInTasks } from '../steps.mjs';
+import { abortable } from '../waiting.mjs';
 import { storageError, storeError, toFailure } from './errors.mjs';
 import { followPage } from './page.mjs';
 import { exceedsQuota } from './quota.mjs';
@@ -31,7 +32,7 @@ const DRAFT_SHARE = 0.15;
  * @param {Request} request
  * @returns {Promise<ImportResult>}
  */
-export async function importSaved(backend, saved, { backup, mode, clear }, { signal, onProgress }) {
+export async function importSaved(backend, saved, { backup, mode, clear }, { signal, onProgress, durability }) {
   const [{ name, writer }, cluster, draft, stop] = [saved, backend.cluster(), new Draft(), new AbortController()];
   const unlink = link(signal, stop);
   // A page that is suspended in the middle of a transaction would keep the next owner from loading the store.
@@ -44,18 +45,18 @@ export async function importSaved(backend, saved, { backup, mode, clear }, { sig
   const problem = 'is importing a backup; await that, or write through a client, which waits for it';
   const allowWrites = writer.refuseWrites(storeError(name, 'unavailable', problem));
   try {
-    const file = isFile(backup) ? await readFile(backup) : { data: backup, error: undefined };
+    const file = isFile(backup) ? await abortable(readFile(backup), stop.signal) : { data: backup, error: undefined };
     if (file.error) return file;
-    await writer.busy;
+    await abortable(Promise.resolve(writer.busy), stop.signal);
     const { error } = await runInTasks(
       draft.steps(() => backend.cluster(), file.data, mode, true),
       pacing(0, DRAFT_SHARE),
     );
     stop.signal.throwIfAborted();
     if (error) return { error };
-    if (await exceedsQuota(draft.records, pacing(DRAFT_SHARE, DRAFT_SHARE)))
+    if (await abortable(exceedsQuota(draft.records, pacing(DRAFT_SHARE, DRAFT_SHARE)), stop.signal))
       return { error: toFailure(storeError(name, 'disk_full', NO_ROOM), false) };
-    return await writer.writeImport(draft.records, clear, pacing(DRAFT_SHARE, 1), (isAttached) => {
+    return await writer.writeImport(draft.records, clear, { ...pacing(DRAFT_SHARE, 1), durability }, (isAttached) => {
       if (!isAttached) throw interruption(name);
       backend.watches.wakeAll();
       return { imported: draft.finish(cluster) };

@@ -4,7 +4,8 @@
 // Chromium caches the free space and queues the commits that wait for a new measurement. In the site's default bucket, the probe
 // would use up the cached space, and a probe that is too large would make every commit behind it in the queue fail too.
 
-import { isOverQuota, resultOf } from './database.mjs';
+import { isOverQuota } from './database.mjs';
+import { resultOf, whileOpen } from './events.mjs';
 
 /**
  * TypeScript does not declare the Storage Buckets API.
@@ -43,17 +44,26 @@ async function probe(bucket, bytes) {
   request.onupgradeneeded = () => request.result.createObjectStore('probe');
   const database = await resultOf(request);
   try {
-    // The empty database counts against the quota too, but it will be gone before the real transaction.
-    const size = bytes - (await bucket.estimate()).usage;
-    if (size <= 0) return false;
-    const transaction = database.transaction('probe', 'readwrite');
-    // Chromium counts both values against the quota. But it writes a `Blob` last, and only if its key still has it.
-    for (const value of [blobOf(size), 0]) transaction.objectStore('probe').put(value, 0);
-    await new Promise((resolve) => (transaction.oncomplete = transaction.onabort = resolve));
-    return isOverQuota(transaction.error);
+    return await whileOpen(database, isRefused(bucket, database, bytes));
   } finally {
     database.close();
   }
+}
+
+/**
+ * @param {Bucket} bucket
+ * @param {IDBDatabase} database
+ * @param {number} bytes
+ */
+async function isRefused(bucket, database, bytes) {
+  // The empty database counts against the quota too, but it will be gone before the real transaction.
+  const size = bytes - (await bucket.estimate()).usage;
+  if (size <= 0) return false;
+  const transaction = database.transaction('probe', 'readwrite');
+  // Chromium counts both values against the quota. But it writes a `Blob` last, and only if its key still has it.
+  for (const value of [blobOf(size), 0]) transaction.objectStore('probe').put(value, 0);
+  await new Promise((resolve) => (transaction.oncomplete = transaction.onabort = resolve));
+  return isOverQuota(transaction.error);
 }
 
 /**

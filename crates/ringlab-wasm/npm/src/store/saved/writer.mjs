@@ -1,5 +1,6 @@
 // Commits a store's changes to its database. One batch is written at a time, and the writes made meanwhile share the next.
 
+import { abortable } from '../waiting.mjs';
 import { ALL_RECORDS, METADATA } from './database.mjs';
 import { storageError, toFailure } from './errors.mjs';
 import { isLeaving } from './page.mjs';
@@ -130,7 +131,7 @@ export class Writer {
    * @param {(isAttached: boolean) => T} onCommit Applies the import to the cluster, unless that has been freed.
    */
   async writeImport(records, clear, options, onCommit) {
-    while (this.busy) await this.busy;
+    while (this.busy) await abortable(this.busy, options.signal);
     /** @type {Change[]} A failed clear has to be saved first, with the writes that followed it. */
     const first = clear || this.#failed.has(ALL_RECORDS) ? [[ALL_RECORDS, undefined]] : [];
     const retries = !clear && first.length > 0 ? this.#failedChanges() : [];
