@@ -264,7 +264,7 @@ export interface ClientImportOptions extends ImportOptions, Omit<CallOptions, 'r
 export interface Imported {
   /** The number of records applied. */
   keys: number;
-  /** How many of those had expired, if any had. Their keys are now missing. */
+  /** How many of those had expired, if any had. They changed nothing. */
   expired?: number;
   /** The number of records that `missingOnly` left out, if it left any out. */
   kept?: number;
