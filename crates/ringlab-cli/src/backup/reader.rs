@@ -21,10 +21,10 @@ pub(super) fn read_lines(
     loop {
         let chunk = source.fill_buf()?;
         let length = chunk.len();
-        if length == 0 {
-            return reader.finish().map_err(|error| anyhow!("{error}"));
+        match length {
+            0 => reader.end(),
+            _ => reader.push(chunk),
         }
-        reader.push(chunk);
         source.consume(length);
         while let Some(line) = reader.next_line().map_err(|error| anyhow!("{error}"))? {
             if let Kind::Error = line.kind {
@@ -35,6 +35,9 @@ pub(super) fn read_lines(
                 bail!(error.context(format!("line {}", line.number)));
             }
             visit(line)?;
+        }
+        if length == 0 {
+            return Ok(());
         }
     }
 }

@@ -160,7 +160,7 @@ mod tests {
             let mut uploads = Uploads::new(scope, &send, &bar);
             for (index, key) in (0..).zip(keys) {
                 let mut lines = Lines::default();
-                let kind = Kind::Record(key.into());
+                let kind = Kind::Trailer;
                 lines.add(
                     &Line {
                         number: 1,

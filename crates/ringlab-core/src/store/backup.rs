@@ -8,16 +8,17 @@
 
 mod limits;
 mod reader;
+mod record;
 mod repeats;
 mod splitter;
 
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 pub use self::limits::check_limits;
-pub use self::reader::{Kind, Line, Reader, Restored, at_line};
+pub use self::reader::{Kind, Line, Reader, at_line};
+pub use self::record::{Record, Restored};
 pub use self::repeats::RepeatedKeys;
 use super::api::{ApiResult, Code, Entry, KEY_BYTES_MAX, Object, check_key};
-use super::text::{encode_key, encode_value};
 
 const FORMAT: &str = "ringlab-export";
 const VERSION: u32 = 1;
@@ -31,40 +32,11 @@ struct Header {
     estimated_keys: u64,
 }
 
-#[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Record {
-    /// Percent-encoded.
-    key: String,
-    siblings: Vec<Sibling>,
-}
-
-#[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Sibling {
-    #[serde(default)]
-    content_type: String,
-    /// In base64.
-    value: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    expires_at_ms: Option<u64>,
-}
-
 /// Distinguishes a complete backup from a truncated one.
 #[derive(Serialize)]
 struct Trailer {
     end: bool,
     keys: u64,
-}
-
-impl Sibling {
-    fn of(object: &Object) -> Self {
-        Self {
-            content_type: object.content_type_or_default().to_owned(),
-            value: encode_value(&object.bytes),
-            expires_at_ms: object.expires_at,
-        }
-    }
 }
 
 /// Formats the first line.
@@ -85,11 +57,8 @@ pub fn trailer(keys: u64) -> Vec<u8> {
 
 /// Formats a key's line, unless an import would refuse it.
 pub fn record(entry: &Entry) -> ApiResult<Vec<u8>> {
-    let key = encode_key(&entry.key);
-    let line = line(&Record {
-        key: key.clone(),
-        siblings: entry.objects.iter().map(Sibling::of).collect(),
-    });
+    let record = Record::of(&entry.key, &entry.objects);
+    let line = line(&record);
     let problem = if check_key(&entry.key).is_err() {
         format!("an import takes keys of 1 to {KEY_BYTES_MAX} bytes; rename it with its own client")
     } else if !entry.objects.iter().all(Object::has_printable_type) {
@@ -100,8 +69,9 @@ pub fn record(entry: &Entry) -> ApiResult<Vec<u8>> {
         return Ok(line);
     };
     Err(Code::Conflict.error(format!(
-        "cannot export the {}-byte key \"{key:.200}\": {problem}, or choose a prefix that excludes it",
-        entry.key.len()
+        "cannot export the {}-byte key \"{:.200}\": {problem}, or choose a prefix that excludes it",
+        entry.key.len(),
+        record.key
     )))
 }
 

@@ -107,7 +107,8 @@ impl Import {
 
     /// Checks that the backup is complete, and stores the last batch.
     pub async fn finish(&mut self, to: Destination<'_>) -> ApiResult<()> {
-        self.reader.finish()?;
+        self.reader.end();
+        self.store_full_batches(to).await?;
         self.flush(to).await
     }
 

@@ -79,10 +79,10 @@ impl Import {
         self.0.push(chunk).map_err(failure)
     }
 
-    /// Fails unless the bytes so far are a complete backup.
+    /// Applies the last records, and fails unless the backup is complete.
     #[wasm_bindgen(js_name = checkComplete)]
-    pub fn check_complete(&self) -> Result<(), JsValue> {
-        self.0.check_complete().map_err(failure)
+    pub fn check_complete(&mut self) -> Result<(), JsValue> {
+        self.0.end().map_err(failure)
     }
 
     /// Abandons the import, and returns what it has written to.

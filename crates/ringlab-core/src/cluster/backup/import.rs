@@ -46,6 +46,10 @@ impl Import {
     /// Applies the next bytes of the backup to the draft.
     pub fn push(&mut self, chunk: &[u8]) -> Result<()> {
         self.reader.push(chunk);
+        self.apply_lines()
+    }
+
+    fn apply_lines(&mut self) -> Result<()> {
         while let Some(line) = self.reader.next_line()? {
             let Some(record) = line.record()? else {
                 continue;
@@ -64,9 +68,10 @@ impl Import {
         Ok(())
     }
 
-    /// Fails unless the bytes so far are a complete backup.
-    pub fn check_complete(&self) -> Result<()> {
-        Ok(self.reader.finish()?)
+    /// Applies the last records to the draft, and fails unless the backup is complete.
+    pub fn end(&mut self) -> Result<()> {
+        self.reader.end();
+        self.apply_lines()
     }
 
     /// Returns the draft's changes, like [`Cluster::take_changes`].
@@ -76,7 +81,7 @@ impl Import {
 
     /// Puts the draft in the place of `cluster`, of which only the clock may have changed since the start.
     pub fn finish(mut self, cluster: &mut Cluster) -> Result<Imported> {
-        self.check_complete()?;
+        self.end()?;
         if self.draft.now() != cluster.now() {
             self.draft.set_time(cluster.now());
         }

@@ -1,18 +1,24 @@
 //! Decodes the lines of a backup, and checks that none is missing.
 
 use serde::Deserialize;
-use serde::de::{DeserializeOwned, IgnoredAny};
+use serde::de::IgnoredAny;
 
-use super::splitter::{Splitter, damaged};
-use super::{FORMAT, Record, VERSION};
-use crate::store::api::{ApiError, ApiResult, Object};
-use crate::store::text::{decode_key, decode_value};
+use super::splitter::{Splitter, damaged, parse_first};
+use super::{FORMAT, Record, Restored, VERSION};
+use crate::store::api::{ApiError, ApiResult};
 
 /// Reads any number of exports, or just some of their records, as they arrive. Its errors name the line.
 #[derive(Debug, Default)]
 pub struct Reader {
     splitter: Splitter,
-    has_lines: bool,
+    has_ended: bool,
+    tally: Tally,
+}
+
+/// What the lines so far add up to.
+#[derive(Debug, Default)]
+struct Tally {
+    last_line: Option<u64>,
     keys: u64,
     /// The value of `keys` at the header whose trailer is still to come.
     keys_at_header: Option<u64>,
@@ -26,39 +32,35 @@ pub struct Line<'a> {
     /// The line's text, in UTF-8.
     pub json: &'a [u8],
     /// What the line holds.
-    pub kind: Kind,
+    pub kind: Kind<'a>,
 }
 
 /// The kinds of line.
 #[derive(Debug)]
-pub enum Kind {
+pub enum Kind<'a> {
     /// The start of an export, with its estimated number of keys.
     Header(u64),
-    /// A record, with its percent-encoded key.
-    Record(String),
+    /// A key and its values.
+    Record(Record<'a>),
     /// The end of an export.
     Trailer,
     /// The error with which a server has broken off an export.
     Error,
 }
 
-/// What a key holds after an import.
-#[derive(Debug)]
-pub struct Restored {
-    /// The key.
-    pub key: Vec<u8>,
-    /// The key's distinct values, including those that have expired.
-    pub objects: Vec<Object>,
+enum Parsed<'a> {
+    Record(Record<'a>),
+    Other(Fields),
 }
 
-/// The fields that tell the kinds of line apart.
+/// The fields that tell the other kinds of line apart.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Fields {
     format: Option<String>,
     version: u32,
     estimated_keys: u64,
-    key: Option<String>,
+    key: Option<IgnoredAny>,
     end: bool,
     keys: u64,
     error: Option<IgnoredAny>,
@@ -70,36 +72,42 @@ impl Reader {
         self.splitter.push(bytes);
     }
 
+    /// Marks the end of the input. The caller must then read the remaining lines: the backup is
+    /// complete only if [`Self::next_line`] returns `None`.
+    pub const fn end(&mut self) {
+        self.has_ended = true;
+    }
+
     /// Returns the size of the input that the reader holds.
     #[must_use]
     pub const fn buffered_bytes(&self) -> usize {
-        self.splitter.text.len()
+        self.splitter.buffered_bytes()
     }
 
-    /// Returns the next line, or `None` if that needs more input.
+    /// Returns the next line, or `None` if that needs more input or the backup has ended.
     pub fn next_line(&mut self) -> ApiResult<Option<Line<'_>>> {
-        let place = self.splitter.next_object();
-        let number = self.splitter.line();
-        let Some(place) = place.map_err(|error| at_line(number, error))? else {
+        let Some(object) = self.splitter.next_object(self.has_ended, parse)? else {
+            if self.has_ended {
+                self.tally.check_end()?;
+            }
             return Ok(None);
         };
-        self.has_lines = true;
-        let fields = parse(&self.splitter.text[place.clone()]);
-        let kind = fields.and_then(|fields| self.classify(fields));
+        self.tally.last_line = Some(object.line);
+        let kind = self.tally.add(object.value);
         Ok(Some(Line {
-            number,
-            json: &self.splitter.text[place],
-            kind: kind.map_err(|error| at_line(number, error))?,
+            number: object.line,
+            json: object.json,
+            kind: kind.map_err(|error| at_line(object.line, error))?,
         }))
     }
+}
 
-    /// Checks that the input may end here.
-    pub fn finish(&self) -> ApiResult<()> {
-        let mut checked = self.splitter.check_ended().and(self.check_complete());
-        if !self.has_lines {
-            checked = checked.and(Err(damaged("the backup is empty")));
+impl Tally {
+    fn check_end(&self) -> ApiResult<()> {
+        match self.last_line {
+            None => Err(at_line(1, damaged("the backup is empty"))),
+            Some(line) => self.check_complete().map_err(|error| at_line(line, error)),
         }
-        checked.map_err(|error| at_line(self.splitter.line(), error))
     }
 
     fn check_complete(&self) -> ApiResult<()> {
@@ -109,11 +117,14 @@ impl Reader {
         }
     }
 
-    fn classify(&mut self, fields: Fields) -> ApiResult<Kind> {
-        if let Some(key) = fields.key {
-            self.keys += 1;
-            return Ok(Kind::Record(key));
-        }
+    fn add<'a>(&mut self, line: Parsed<'a>) -> ApiResult<Kind<'a>> {
+        let fields = match line {
+            Parsed::Record(record) => {
+                self.keys += 1;
+                return Ok(Kind::Record(record));
+            }
+            Parsed::Other(fields) => fields,
+        };
         if let Some(format) = fields.format {
             if format != FORMAT || fields.version != VERSION {
                 return Err(ApiError::bad_request(format!(
@@ -147,61 +158,26 @@ impl Reader {
 impl Line<'_> {
     /// Validates and decodes the line, if it is a record.
     pub fn record(&self) -> ApiResult<Option<Restored>> {
-        let restored = match self.kind {
+        let restored = match &self.kind {
             Kind::Header(_) | Kind::Trailer => Ok(None),
-            Kind::Record(_) => parse(self.json).and_then(decode).map(Some),
+            Kind::Record(record) => record.decode().map(Some),
             Kind::Error => Err(damaged("the export failed here")),
         };
         restored.map_err(|error| at_line(self.number, error))
     }
 }
 
-impl Restored {
-    /// Decodes a line that was kept by itself, under its percent-encoded key.
-    pub(crate) fn from_line(encoded_key: &str, line: &[u8]) -> ApiResult<Self> {
-        match parse::<Record>(line) {
-            Ok(record) if record.key == encoded_key => decode(record),
-            Ok(_) => Err(ApiError::bad_request("it holds another key")),
-            Err(_) => Err(ApiError::bad_request("it is not in the format of a backup")),
-        }
+/// Parses the line at the start of `text`, and returns it with its length. Nearly all are records, so
+/// those take only one pass.
+fn parse(text: &[u8]) -> serde_json::Result<(Parsed<'_>, usize)> {
+    match parse_first(text) {
+        Ok((record, length)) => Ok((Parsed::Record(record), length)),
+        Err(error) if error.is_data() => match parse_first::<Fields>(text)? {
+            (Fields { key: Some(_), .. }, _) => Err(error),
+            (fields, length) => Ok((Parsed::Other(fields), length)),
+        },
+        Err(error) => Err(error),
     }
-
-    /// Returns whether every value has expired at `unix_millis`.
-    #[must_use]
-    pub fn has_expired(&self, unix_millis: u64) -> bool {
-        let mut deadlines = self.objects.iter().map(|object| object.expires_at);
-        deadlines.all(|deadline| deadline.is_some_and(|at| at <= unix_millis))
-    }
-}
-
-fn parse<T: DeserializeOwned>(json: &[u8]) -> ApiResult<T> {
-    serde_json::from_slice(json).map_err(|error| {
-        // The parser counts lines from the start of this one, which would mislead.
-        let error = error.to_string();
-        let cause = error
-            .rsplit_once(" at line ")
-            .map_or(&*error, |parts| parts.0);
-        damaged(&format!("not an export record ({cause})"))
-    })
-}
-
-fn decode(record: Record) -> ApiResult<Restored> {
-    if record.siblings.is_empty() {
-        return Err(ApiError::bad_request("the record has no value"));
-    }
-    let mut objects = Vec::new();
-    for sibling in record.siblings {
-        let bytes = decode_value(&sibling.value)?;
-        objects.push(Object::new(
-            sibling.content_type,
-            bytes,
-            sibling.expires_at_ms,
-        )?);
-    }
-    Ok(Restored {
-        key: decode_key(&record.key)?,
-        objects: Object::distinct(objects),
-    })
 }
 
 /// Names the line, counted from 1, that caused `error`.

@@ -1,9 +1,12 @@
 //! Splits a stream into JSON objects, however an editor, a shell or a formatter has saved them: in UTF-8
 //! or UTF-16, with byte order marks, or over several lines.
 
-use std::ops::Range;
+use std::mem;
 
-use super::LINE_BYTES_MAX;
+use memchr::{memchr_iter, memrchr};
+use serde::Deserialize;
+
+use super::{LINE_BYTES_MAX, at_line};
 use crate::store::api::{ApiError, ApiResult, Code};
 
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
@@ -15,35 +18,47 @@ pub(super) struct Splitter {
     /// Input that ends in the middle of the signature or of a UTF-16 character.
     undecoded: Vec<u8>,
     /// The input as UTF-8. What precedes `start` has been returned.
-    pub(super) text: Vec<u8>,
+    text: Vec<u8>,
     start: usize,
-    scanned: usize,
+    /// The position after the last `}` in `text`. No object can end later.
+    last_end: usize,
+    /// How many bytes of the next object the parser has already found to be too few.
+    too_few_bytes: usize,
+    /// The number of newlines before `start`.
     newlines: u64,
-    /// The number of newlines before the latest object.
-    object_newlines: u64,
-    open_objects: u64,
-    is_in_string: bool,
-    is_escaped: bool,
-    /// The last byte outside a string, other than white space.
-    previous: u8,
+}
+
+/// An object, and where it was found.
+pub(super) struct Parsed<'a, T> {
+    /// The line on which it starts, counted from 1.
+    pub(super) line: u64,
+    pub(super) json: &'a [u8],
+    pub(super) value: T,
 }
 
 impl Splitter {
-    /// Returns the number of the line on which the latest object starts.
-    pub(super) const fn line(&self) -> u64 {
-        self.object_newlines + 1
+    pub(super) const fn buffered_bytes(&self) -> usize {
+        self.text.len()
     }
 
     pub(super) fn push(&mut self, bytes: &[u8]) {
         self.text.drain(..self.start);
-        self.scanned -= std::mem::take(&mut self.start);
-        self.undecoded.extend_from_slice(bytes);
-        self.signature = self.signature.or(self.undecoded.first_chunk().copied());
-        match self.signature {
-            None => {}
-            Some([0xff, 0xfe]) => self.decode_utf16(u16::from_le_bytes),
-            Some([0xfe, 0xff]) => self.decode_utf16(u16::from_be_bytes),
-            Some(_) => self.text.append(&mut self.undecoded),
+        self.last_end = self.last_end.saturating_sub(mem::take(&mut self.start));
+        let old_length = self.text.len();
+        if matches!(self.signature, Some([..0xfe, _])) {
+            self.text.extend_from_slice(bytes);
+        } else {
+            self.undecoded.extend_from_slice(bytes);
+            self.signature = self.signature.or(self.undecoded.first_chunk().copied());
+            match self.signature {
+                None => {}
+                Some([0xff, 0xfe]) => self.decode_utf16(u16::from_le_bytes),
+                Some([0xfe, 0xff]) => self.decode_utf16(u16::from_be_bytes),
+                Some(_) => self.text.append(&mut self.undecoded),
+            }
+        }
+        if let Some(index) = memrchr(b'}', &self.text[old_length..]) {
+            self.last_end = old_length + index + 1;
         }
     }
 
@@ -59,88 +74,97 @@ impl Splitter {
         }
     }
 
-    /// Returns the place of the next object in `text`, or `None` if that needs more input.
-    pub(super) fn next_object(&mut self) -> ApiResult<Option<Range<usize>>> {
-        if self.open_objects == 0 && !self.find_start()? {
-            return Ok(None);
+    /// Has `parse` read the next object. Returns `None` if that needs more input, or if the input
+    /// `has_ended` and holds no more.
+    pub(super) fn next_object<'a, T>(
+        &'a mut self,
+        has_ended: bool,
+        parse: impl FnOnce(&'a [u8]) -> serde_json::Result<(T, usize)>,
+    ) -> ApiResult<Option<Parsed<'a, T>>> {
+        self.skip_separators();
+        let (line, rest) = (self.newlines + 1, &self.text[self.start..]);
+        let fail = |error| Err(at_line(line, error));
+        let truncated = || fail(damaged("the line is truncated"));
+        if BYTE_ORDER_MARK.starts_with(rest) {
+            let is_cut = !rest.is_empty() || !self.undecoded.trim_ascii().is_empty();
+            return if has_ended && is_cut {
+                truncated()
+            } else {
+                Ok(None)
+            };
         }
-        while let Some(&byte) = self.text.get(self.scanned) {
-            self.scanned += 1;
-            self.scan(byte)?;
-            if self.is_in_string && !self.is_escaped {
-                let is_plain = |byte: &&u8| !matches!(byte, b'"' | b'\\' | b'\n');
-                self.scanned += self.text[self.scanned..]
-                    .iter()
-                    .take_while(is_plain)
-                    .count();
+        match rest[0] {
+            b'{' => {}
+            b'[' => {
+                return fail(ApiError::bad_request(
+                    "found a JSON array, but a backup has one record a line; convert it with `jq -c '.[]'`",
+                ));
             }
-            if self.scanned - self.start > LINE_BYTES_MAX {
-                return Err(Code::TooLarge.error(format!(
-                    "longer than {LINE_BYTES_MAX} bytes, which no export writes; use the backup as it \
-                     was exported"
-                )));
+            _ => return fail(damaged("not a valid JSON object")),
+        }
+        let is_too_long = rest.len() > LINE_BYTES_MAX;
+        let length = match self.last_end.saturating_sub(self.start) {
+            _ if has_ended || is_too_long => rest.len().min(LINE_BYTES_MAX),
+            // The parser cannot resume. Doubling its input before each retry keeps the total time linear.
+            length if length > 2 * self.too_few_bytes => length,
+            _ => return Ok(None),
+        };
+        match parse(&rest[..length]) {
+            Ok((value, length)) => {
+                let json = &rest[..length];
+                self.start += length;
+                self.newlines += memchr_iter(b'\n', json).count() as u64;
+                self.too_few_bytes = 0;
+                Ok(Some(Parsed { line, json, value }))
             }
-            if self.open_objects == 0 {
-                let start = std::mem::replace(&mut self.start, self.scanned);
-                return Ok(Some(start..self.scanned));
+            Err(error) if !error.is_eof() => fail(malformed(&error)),
+            Err(_) if is_too_long => fail(Code::TooLarge.error(format!(
+                "longer than {LINE_BYTES_MAX} bytes, which no export writes; use the backup as it was \
+                 exported"
+            ))),
+            Err(_) if has_ended => truncated(),
+            Err(_) => {
+                self.too_few_bytes = length;
+                Ok(None)
             }
         }
-        Ok(None)
-    }
-
-    /// Checks that the input does not end in the middle of an object.
-    pub(super) fn check_ended(&self) -> ApiResult<()> {
-        if self.start < self.text.len() || !self.undecoded.trim_ascii().is_empty() {
-            return Err(damaged("the line is truncated"));
-        }
-        Ok(())
     }
 
     /// Skips white space, and the byte order mark with which each of several joined files may start.
-    fn find_start(&mut self) -> ApiResult<bool> {
+    fn skip_separators(&mut self) {
         loop {
-            self.start = self.scanned;
-            let rest = &self.text[self.start..];
-            if rest.starts_with(BYTE_ORDER_MARK) {
-                self.scanned += BYTE_ORDER_MARK.len();
-            } else if BYTE_ORDER_MARK.starts_with(rest) {
-                return Ok(false);
-            } else if rest[0].is_ascii_whitespace() {
-                self.newlines += u64::from(rest[0] == b'\n');
-                self.scanned += 1;
-            } else {
-                self.object_newlines = self.newlines;
-                return match rest[0] {
-                    b'{' => Ok(true),
-                    b'[' => Err(ApiError::bad_request(
-                        "found a JSON array, but a backup has one record a line; convert it with `jq -c '.[]'`",
-                    )),
-                    _ => Err(damaged("not a valid JSON object")),
-                };
+            match &self.text[self.start..] {
+                rest if rest.starts_with(BYTE_ORDER_MARK) => self.start += BYTE_ORDER_MARK.len(),
+                [byte, ..] if byte.is_ascii_whitespace() => {
+                    self.newlines += u64::from(*byte == b'\n');
+                    self.start += 1;
+                }
+                _ => return,
             }
         }
     }
+}
 
-    fn scan(&mut self, byte: u8) -> ApiResult<()> {
-        match (self.is_in_string, byte) {
-            (true, b'\n') => return Err(damaged("the line is truncated")),
-            _ if self.is_escaped => self.is_escaped = false,
-            (true, b'\\') => self.is_escaped = true,
-            (_, b'"') => self.is_in_string = !self.is_in_string,
-            (false, b'\n') => self.newlines += 1,
-            // The next record has begun, so there is no need to read the rest of the file.
-            (false, b'{') if self.open_objects > 0 && !b"[,:".contains(&self.previous) => {
-                return Err(damaged("not a valid JSON object"));
-            }
-            (false, b'{') => self.open_objects += 1,
-            (false, b'}') => self.open_objects -= 1,
-            _ => {}
-        }
-        if !self.is_in_string && !byte.is_ascii_whitespace() {
-            self.previous = byte;
-        }
-        Ok(())
-    }
+/// Parses the value at the start of `text`, which is not blank, and returns it with its length.
+pub(super) fn parse_first<'a, T: Deserialize<'a>>(
+    text: &'a [u8],
+) -> serde_json::Result<(T, usize)> {
+    let mut values = serde_json::Deserializer::from_slice(text).into_iter();
+    let value = values.next().expect("the text is not blank")?;
+    Ok((value, values.byte_offset()))
+}
+
+fn malformed(error: &serde_json::Error) -> ApiError {
+    let problem = match error.is_syntax() {
+        true => "not a valid JSON object",
+        false => "not an export record",
+    };
+    // The parser counts lines from the start of the object, which would mislead.
+    let error = error.to_string();
+    let cause = error
+        .rsplit_once(" at line ")
+        .map_or(&*error, |parts| parts.0);
+    damaged(&format!("{problem} ({cause:.200})"))
 }
 
 pub(super) fn damaged(problem: &str) -> ApiError {
@@ -154,11 +178,13 @@ mod tests {
     #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
+    use serde::de::IgnoredAny;
+
     use super::*;
 
     #[test]
     fn objects_and_their_lines_do_not_depend_on_encoding_or_chunks() {
-        let objects = ["{\"a\":\r\n[{},\n{}]}", r#"{"b":"}\"🦀\\"}"#];
+        let objects = ["{\"a\":\r\n[{},-1.5e3,\n{}]}", r#"{"b":"}\"🦀\\"}"#];
         let file = format!("\u{feff}{}\n\n\u{feff}{}\n", objects[0], objects[1]);
         let utf16 = |order: fn(u16) -> [u8; 2]| file.encode_utf16().flat_map(order).collect();
         for bytes in [
@@ -169,15 +195,34 @@ mod tests {
             for size in 1..=bytes.len() {
                 let mut splitter = Splitter::default();
                 let mut found = Vec::new();
-                for chunk in bytes.chunks(size) {
+                for chunk in bytes.chunks(size).chain([&[][..]]) {
                     splitter.push(chunk);
-                    while let Some(place) = splitter.next_object().unwrap() {
-                        found.push((splitter.line(), splitter.text[place].to_vec()));
+                    let has_ended = chunk.is_empty();
+                    while let Some(object) = splitter
+                        .next_object(has_ended, parse_first::<IgnoredAny>)
+                        .unwrap()
+                    {
+                        found.push((object.line, object.json.to_vec()));
                     }
                 }
-                assert_eq!(splitter.check_ended(), Ok(()));
                 assert_eq!(found, [(1, objects[0].into()), (5, objects[1].into())]);
             }
         }
+    }
+
+    #[test]
+    fn the_parser_reads_an_object_that_arrives_in_small_parts_only_a_few_times() {
+        let object = format!("{{\"a\":[{}{{}}]}}", "{},\n".repeat(5000));
+        let (mut splitter, mut parsed_bytes, mut found) = (Splitter::default(), 0, 0);
+        for chunk in object.as_bytes().chunks(7).chain([&[][..]]) {
+            splitter.push(chunk);
+            let next = splitter.next_object(chunk.is_empty(), |text| {
+                parsed_bytes += text.len();
+                parse_first::<IgnoredAny>(text)
+            });
+            found += usize::from(next.unwrap().is_some());
+        }
+        assert_eq!(found, 1);
+        assert!(parsed_bytes <= 3 * object.len(), "{parsed_bytes}");
     }
 }

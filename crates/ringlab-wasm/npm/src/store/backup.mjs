@@ -83,7 +83,9 @@ export class Draft {
       if (isSaved) running.takeChanges(this.records);
       yield end / backup.length;
     }
+    // This may apply the last records.
     running.checkComplete();
+    if (isSaved) running.takeChanges(this.records);
     return {};
   }
 
