@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Imported {
-    /// The number of records applied, including those whose values had expired.
+    /// The number of records that were stored or had expired.
     pub keys: u64,
     /// The percent-encoded keys that were not imported, because they have several values and the
     /// store keeps only one. Empty unless the request set `skip_siblings`.
@@ -22,7 +22,7 @@ pub struct ImportResponse {
     /// What every release reports.
     #[serde(flatten)]
     pub imported: Imported,
-    /// How many of the applied records had expired, so that their keys are now missing.
+    /// How many records had expired, and so changed nothing.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub expired: u64,
     /// The number of records that `missing_only` left out, because their keys have a value.

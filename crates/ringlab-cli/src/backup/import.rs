@@ -74,8 +74,10 @@ fn check_repeats(mut source: File) -> Result<File> {
     let (mut repeated, mut checked) = (RepeatedKeys::default(), Ok(()));
     // Damage ends this pass. The upload reports it, after it has restored the intact part.
     let _ = read_lines(&source, |line| {
-        if let Some(record) = line.record().map_err(|error| anyhow!("{error}"))? {
-            checked = repeated.check(line.number, &record);
+        if let Kind::Record(record) = &line.kind {
+            checked = repeated
+                .check(line.number, record)
+                .map_err(|error| backup::at_line(line.number, error));
         }
         ensure!(checked.is_ok());
         Ok(())
@@ -97,9 +99,7 @@ fn describe(total: &ImportResponse) -> Vec<String> {
     let mut lines = vec![format!("imported {}", key_count(live))];
     if total.expired > 0 {
         let keys = key_count(total.expired);
-        lines.push(format!(
-            "{keys} in the backup had expired; such keys now have no value"
-        ));
+        lines.push(format!("{keys} in the backup had expired"));
     }
     if total.kept > 0 {
         lines.push(format!(

@@ -41,9 +41,9 @@ impl ImportOptions {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Imported {
-    /// The number of records applied.
+    /// The number of records, other than those that were `kept`.
     pub keys: u64,
-    /// How many of those had expired, so that their keys are now missing.
+    /// How many of those had expired, and so changed nothing.
     pub expired: u64,
     /// The number of records that [`ImportOptions::missing_only`] left out.
     pub kept: u64,
@@ -88,7 +88,7 @@ impl Cluster {
     }
 
     /// Replaces the keys that are in a backup, leaves the others alone, and returns the number of
-    /// records. A value that has expired is left out, and a key with no other value is deleted.
+    /// records. A value that has expired is left out, and a record with no other value changes nothing.
     ///
     /// The imported values get new ETags and contexts.
     ///

@@ -3,7 +3,7 @@
 use super::{Cluster, saved_versions};
 use crate::kv::Result;
 use crate::store::api::{ApiError, ApiResult, Object};
-use crate::store::backup::Restored;
+use crate::store::backup::decode_saved;
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::version::{Fencing, Siblings};
 use crate::store::text::{decode_key, decode_value};
@@ -63,7 +63,7 @@ impl Cluster {
 
 /// Returns the key and the values of any line of a backup.
 pub(super) fn read_line(encoded_key: &str, line: &[u8]) -> ApiResult<(Key, Vec<Value>)> {
-    let Restored { key, objects } = Restored::from_line(encoded_key, line)?;
+    let (key, objects) = decode_saved(encoded_key, line)?;
     let key = Key::new(&key).map_err(ApiError::bad_request)?;
     let mut values = Vec::with_capacity(objects.len());
     for object in &objects {

@@ -6,6 +6,7 @@
 //!
 //! This module is public only for the server and the command. It is not part of the stable API.
 
+mod admission;
 mod limits;
 mod reader;
 mod record;
@@ -14,9 +15,11 @@ mod splitter;
 
 use serde::Serialize;
 
-pub use self::limits::check_limits;
+pub use self::admission::{Admission, Values};
+pub use self::limits::Limits;
 pub use self::reader::{Kind, Line, Reader, at_line};
-pub use self::record::{Record, Restored};
+pub use self::record::Record;
+pub(crate) use self::record::decode_saved;
 pub use self::repeats::RepeatedKeys;
 use super::api::{ApiResult, Code, Entry, KEY_BYTES_MAX, Object, check_key};
 

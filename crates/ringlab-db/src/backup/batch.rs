@@ -25,8 +25,8 @@ pub struct Destination<'a> {
 pub(super) struct Pending {
     pub(super) line: u64,
     pub(super) key: Vec<u8>,
+    /// At least one.
     pub(super) objects: Vec<Object>,
-    pub(super) has_expired: bool,
 }
 
 /// What became of a record.

@@ -1,16 +1,14 @@
 //! Reads a backup as it arrives, checks its records, and collects them in batches.
 
-use std::cmp::Reverse;
 use std::mem;
 
 use ringlab_client::ImportResponse;
-use ringlab_core::store::Config;
-use ringlab_core::store::api::{Object, Quorum};
-use ringlab_core::store::backup::{Line, Reader, RepeatedKeys, Restored, at_line, check_limits};
+use ringlab_core::store::api::Quorum;
+use ringlab_core::store::backup::{Admission, Limits, Line, Reader, RepeatedKeys, at_line};
 use ringlab_core::store::text::encode_key;
 
 use super::batch::{BatchWriter, Destination, Fate, Pending};
-use crate::api_error::{ApiResult, Code};
+use crate::api_error::{ApiError, ApiResult};
 use crate::backend::Backend;
 use crate::store::Store;
 
@@ -41,12 +39,13 @@ pub(crate) struct Stored {
 /// An import in progress. It must not be continued after an error.
 pub struct Import {
     options: ImportOptions,
-    /// The limits on a record. A gateway has no settings.
-    config: Option<Config>,
+    limits: Limits,
     reader: Reader,
     repeated: RepeatedKeys,
     batch: Vec<Pending>,
     batch_bytes: usize,
+    /// The line of the latest record.
+    last_line: u64,
     has_written: bool,
     stored: Stored,
     response: ImportResponse,
@@ -55,13 +54,16 @@ pub struct Import {
 
 impl Import {
     pub fn new(store: &Store, options: ImportOptions) -> Self {
+        // A gateway has no settings.
+        let config = store.local_cluster().map(|cluster| cluster.config());
         Self {
             options,
-            config: store.local_cluster().map(|cluster| cluster.config()),
+            limits: config.as_ref().map_or(Limits::HIGHEST, Limits::of),
             reader: Reader::default(),
             repeated: RepeatedKeys::default(),
             batch: Vec::new(),
             batch_bytes: 0,
+            last_line: 0,
             has_written: false,
             stored: Stored::default(),
             response: ImportResponse::default(),
@@ -93,10 +95,13 @@ impl Import {
 
     /// Reads the lines that have been pushed, and stores each batch that they fill.
     pub async fn store_full_batches(&mut self, to: Destination<'_>) -> ApiResult<()> {
+        self.limits.keeps_siblings = to.backend.keeps_siblings();
         // The lines borrow the reader.
         let mut reader = mem::take(&mut self.reader);
         while let Some(line) = reader.next_line()? {
-            self.add(to.backend, &line)?;
+            let number = line.number;
+            self.add(to.backend, line)
+                .map_err(|error| at_line(number, error))?;
             if self.batch.len() >= BATCH_KEYS_MAX || self.batch_bytes >= BATCH_BYTES_MAX {
                 self.flush(to).await?;
             }
@@ -112,52 +117,46 @@ impl Import {
         self.flush(to).await
     }
 
-    fn add(&mut self, backend: &dyn Backend, line: &Line<'_>) -> ApiResult<()> {
-        let Some(record) = line.record()? else {
+    fn add(&mut self, backend: &dyn Backend, line: Line<'_>) -> ApiResult<()> {
+        let (number, line_bytes) = (line.number, line.json.len());
+        let Some(record) = line.into_record()? else {
             return Ok(());
         };
+        let key = record.decode_key()?;
         if self.options.missing_only {
-            self.repeated
-                .check(line.number, &record)
-                .map_err(|mut error| {
-                    if self.has_written {
-                        error.message += ", after deleting the keys that this import has restored";
-                    }
-                    error
-                })?;
+            self.repeated.check(number, &record).map_err(|mut error| {
+                if self.has_written {
+                    error.message += ", after deleting the keys that this import has restored";
+                }
+                error
+            })?;
         }
-        // Even a value that seems to have expired is stored, so that no wrong clock can delete a key.
-        let has_expired = record.has_expired(backend.unix_millis(&record.key));
-        let Restored { key, mut objects } = record;
-        if objects.len() > 1 && !backend.keeps_siblings() {
-            drop_expired(&mut objects, backend.unix_millis(&key));
-            if objects.len() > 1 {
-                let skipped = self.skip(encode_key(&key), objects.len());
-                return skipped.map_err(|error| at_line(line.number, error));
+        match record.admit(&self.limits, backend.unix_millis(&key))? {
+            Admission::Store(values) => {
+                self.batch.push(Pending {
+                    line: number,
+                    key,
+                    objects: values.decode()?,
+                });
+                self.batch_bytes += line_bytes;
             }
+            Admission::Expired => {
+                self.response.imported.keys += 1;
+                self.response.expired += 1;
+            }
+            Admission::HasSiblings(error) => self.skip(encode_key(&key), error)?,
         }
-        if let Some(config) = &self.config {
-            check_limits(&objects, config).map_err(|error| at_line(line.number, error))?;
-        }
-        self.batch.push(Pending {
-            line: line.number,
-            has_expired,
-            key,
-            objects,
-        });
-        self.batch_bytes += line.json.len();
+        self.last_line = number;
         Ok(())
     }
 
-    /// Skips a record with several concurrent values, of which this store could keep only one. Fails
-    /// unless the import may skip such records.
-    fn skip(&mut self, key: String, siblings: usize) -> ApiResult<()> {
+    /// Skips a record with siblings that this store cannot keep, or fails with `error` if the import
+    /// may not skip any.
+    fn skip(&mut self, key: String, mut error: ApiError) -> ApiResult<()> {
         if !self.options.skips_siblings {
-            return Err(Code::TooManySiblings.error(format!(
-                "key {key:?} has {siblings} concurrent values, but this store keeps only one; merge them at \
-                 the source, or list and leave out such keys with --skip-siblings \
-                 (?skip_siblings=true)"
-            )));
+            error.message +=
+                ", or list and leave out such keys with --skip-siblings (?skip_siblings=true)";
+            return Err(error);
         }
         self.skipped_bytes += size_of::<String>() + key.len();
         self.response.imported.skipped.push(key);
@@ -176,29 +175,18 @@ impl Import {
             missing_only: self.options.missing_only,
         };
         let results = writer.store_all(&batch).await;
-        for (record, fate) in batch.iter().zip(results) {
+        for fate in results {
             match fate? {
                 Fate::Kept => self.response.kept += 1,
                 Fate::Abandoned => {}
-                Fate::Stored => {
-                    self.response.imported.keys += 1;
-                    self.response.expired += u64::from(record.has_expired);
-                }
+                Fate::Stored => self.response.imported.keys += 1,
             }
         }
         self.stored = Stored {
             records: self.response.imported.keys,
-            line: batch.last().map_or(self.stored.line, |record| record.line),
+            line: self.last_line,
             may_have_more: false,
         };
         Ok(())
     }
-}
-
-/// Drops the values that have expired at `now`, but never the one that lives longest.
-fn drop_expired(objects: &mut Vec<Object>, now: u64) {
-    let deadline = |object: &Object| object.expires_at.unwrap_or(u64::MAX);
-    objects.sort_by_key(|object| Reverse(deadline(object)));
-    let live = objects.partition_point(|object| deadline(object) > now);
-    objects.truncate(live.max(1));
 }

@@ -78,7 +78,7 @@ impl Database {
     }
 
     /// Replaces the keys that are in a backup, leaves the others alone, and returns the number of
-    /// records. Values keep their deadlines, so a key whose values have all expired is missing afterwards.
+    /// records. Values keep their deadlines, and a record whose values have all expired changes nothing.
     ///
     /// An import is not atomic: it stores the records in batches as it reads them, and other calls see
     /// them. One that has failed, or whose future was dropped, can be repeated.

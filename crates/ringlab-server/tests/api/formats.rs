@@ -55,7 +55,6 @@ fn imports_a_version_1_backup() {
 #[test]
 fn imports_a_backup_with_deadlines() {
     let server = TestServer::new(1);
-    server.put("expired", "old").assert(204);
     let backup = std::fs::read("tests/fixtures/expiry/export.jsonl").unwrap();
     server
         .send("POST /v1/admin/import", &[], backup)

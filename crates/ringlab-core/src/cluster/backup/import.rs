@@ -3,11 +3,10 @@
 use super::{ImportOptions, Imported};
 use crate::cluster::Cluster;
 use crate::cluster::keys::DEPLOYMENT;
-use crate::kv::{Code, Result};
+use crate::kv::Result;
 use crate::ring::hash::token;
-use crate::store::api::{ApiResult, Quorum, Write};
-use crate::store::backup::{self, Restored};
-use crate::store::model::settings::Merge;
+use crate::store::api::{ApiResult, Object, Quorum, Write};
+use crate::store::backup::{self, Admission, Limits, Record};
 
 /// An import in progress, for a caller that must not block for long. It is not part of the stable API.
 #[doc(hidden)]
@@ -51,18 +50,20 @@ impl Import {
 
     fn apply_lines(&mut self) -> Result<()> {
         while let Some(line) = self.reader.next_line()? {
-            let Some(record) = line.record()? else {
-                continue;
+            let number = line.number;
+            let apply = || {
+                let Some(record) = line.into_record()? else {
+                    return Ok(());
+                };
+                if self.options.missing_only {
+                    self.repeated.check(number, &record)?;
+                }
+                self.draft
+                    .import_record(record, self.options, &mut self.imported)
             };
-            if self.options.missing_only {
-                self.repeated.check(line.number, &record)?;
-            }
-            let draft = &mut self.draft;
-            let result = backup::check_limits(&record.objects, &draft.config)
-                .and_then(|()| draft.import_record(record, self.options, &mut self.imported));
-            result.map_err(|mut error| {
+            apply().map_err(|mut error| {
                 error.may_be_stored = false;
-                backup::at_line(line.number, error)
+                backup::at_line(number, error)
             })?;
         }
         Ok(())
@@ -121,40 +122,34 @@ impl Cluster {
 
     fn import_record(
         &mut self,
-        mut record: Restored,
+        record: Record<'_>,
         options: ImportOptions,
         imported: &mut Imported,
     ) -> ApiResult<()> {
-        if options.missing_only
-            && !self
-                .fetch(&record.key, Quorum::default())?
-                .objects
-                .is_empty()
-        {
-            imported.kept += 1;
-            return Ok(());
+        let key = record.decode_key()?;
+        match record.admit(&Limits::of(&self.config), self.unix_millis())? {
+            Admission::Expired => imported.expired += 1,
+            Admission::HasSiblings(error) => return Err(error),
+            Admission::Store(values) => {
+                let objects = values.decode()?;
+                if options.missing_only && !self.fetch(&key, Quorum::default())?.objects.is_empty()
+                {
+                    imported.kept += 1;
+                    return Ok(());
+                }
+                self.restore(key, objects)?;
+            }
         }
-        let now = self.unix_millis();
         imported.keys += 1;
-        imported.expired += u64::from(record.has_expired(now));
-        record
-            .objects
-            .retain(|object| object.expires_at.is_none_or(|at| at > now));
-        self.restore(record)
+        Ok(())
     }
 
     /// Writes all values with the same context, so they replace the old ones but not each other.
-    fn restore(&mut self, Restored { key, mut objects }: Restored) -> ApiResult<()> {
+    fn restore(&mut self, key: Vec<u8>, mut objects: Vec<Object>) -> ApiResult<()> {
         let mut write = Write::replacing(key, None, Quorum::default());
-        if objects.len() <= 1 {
+        if objects.len() == 1 {
             write.object = objects.pop();
             return self.write(DEPLOYMENT.write_request(&write)?).map(drop);
-        }
-        if self.config.settings().merge == Merge::LastWriterWins {
-            return Err(Code::TooManySiblings.error(format!(
-                "the key has {} concurrent values, but this store keeps only one; merge them at the source",
-                objects.len()
-            )));
         }
         write.context = Some(self.fetch(&write.key, write.quorum)?.context);
         for object in objects {

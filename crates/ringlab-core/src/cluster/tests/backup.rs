@@ -43,13 +43,75 @@ fn a_backup_comes_back_as_it_was_however_it_was_saved() {
 }
 
 #[test]
-fn an_import_deletes_what_has_expired_and_leaves_other_keys() {
+fn an_expired_record_changes_nothing_and_other_keys_stay() {
     let mut cluster = three().build().unwrap();
-    cluster.put(b"a \xff", "old").unwrap();
     cluster.put("other", "old").unwrap();
     cluster.advance(SECOND);
     assert_eq!(cluster.import(BACKUP), Ok(2));
     assert_eq!(cluster.list("").unwrap(), ["cart", "other"]);
+
+    cluster.put(b"a \xff", "live").unwrap();
+    let imported = cluster.import_with(BACKUP, ImportOptions::new()).unwrap();
+    assert_eq!((imported.keys, imported.expired), (2, 1));
+    assert_eq!(cluster.get(b"a \xff").unwrap().unwrap(), "live");
+
+    cluster
+        .import_with(BACKUP, ImportOptions::new().replace(true))
+        .unwrap();
+    assert_eq!(cluster.list("").unwrap(), ["cart"]);
+}
+
+#[test]
+fn the_limits_are_checked_before_a_value_is_decoded() {
+    let mut cluster = three().setting("value-bytes-max", "9 B").build().unwrap();
+    let record = |siblings: &str| format!(r#"{{"key":"k","siblings":[{siblings}]}}"#);
+    // Decoding these would fail with another code.
+    let many = Vec::from_iter((0..101).map(|n| format!(r#"{{"value":"!{n}"}}"#)));
+    for (siblings, code, message) in [
+        (
+            r#"{"value":"!!!!!!!!!!!!!!!!"}"#.into(),
+            Code::TooLarge,
+            "value-bytes-max of 12",
+        ),
+        (many.join(","), Code::TooManySiblings, "siblings-max of 101"),
+        (
+            [r#"{"value":"!"}"#; 65_540].join(","),
+            Code::TooManySiblings,
+            "more than 65536",
+        ),
+    ] {
+        assert_fails(cluster.import(record(&siblings)), code, message);
+    }
+
+    // The size is exact, with padding, with a content type, and for a value that starts like an envelope.
+    for (fits, exceeds) in [
+        (
+            r#"{"value":"AAAAAAAAAAAA"}"#,
+            r#"{"value":"AAAAAAAAAAAAAA=="}"#,
+        ),
+        (
+            r#"{"content_type":"a/b","value":"AA=="}"#,
+            r#"{"content_type":"a/b","value":"AAA="}"#,
+        ),
+        (r#"{"value":"9VJMAA=="}"#, r#"{"value":"9VJMAAA="}"#),
+    ] {
+        assert_eq!(cluster.import(record(fits)), Ok(1));
+        assert_fails(
+            cluster.import(record(exceeds)),
+            Code::TooLarge,
+            "value-bytes-max of 10",
+        );
+    }
+}
+
+#[test]
+fn equal_and_expired_values_do_not_count_as_siblings() {
+    let mut cluster = three().setting("siblings-max", "1").build().unwrap();
+    let record = r#"{"key":"k","siblings":[{"value":"YQ==","expires_at_ms":946684801000},
+        {"value":"Yg==","expires_at_ms":1},{"value":"YQ=="}]}"#;
+    assert_eq!(cluster.import(record), Ok(1));
+    cluster.advance(2 * SECOND);
+    assert_eq!(cluster.get("k").unwrap().unwrap(), "a");
 }
 
 #[test]

@@ -1,39 +1,78 @@
 //! Checks a whole record against a store's limits. Its values are written one at a time, so the
 //! replicas would refuse it only after they had stored some.
 
-use crate::store::api::{ApiResult, Code, Object};
+use super::record::Sibling;
+use crate::store::api::{ApiResult, Code};
 use crate::store::model::config::{Config, Parameter};
 use crate::store::model::settings::Merge;
 
-/// Checks that a key can hold `objects` under `config`.
-pub fn check_limits(objects: &[Object], config: &Config) -> ApiResult<()> {
-    let check = |parameter: Parameter, needed: u64, code: Code| {
-        let name = parameter.name();
-        let limit = config.get(parameter);
-        if needed <= limit {
-            return Ok(());
-        }
-        let remedy = match needed <= parameter.max() {
-            true => "raise that setting",
-            false => "it cannot be that high, so shorten the record",
-        };
-        Err(code.error(format!(
-            "the record needs a {name} of {needed}, but it is {limit}; {remedy}, and import again"
-        )))
+/// What one key of a store can hold.
+#[derive(Clone, Copy, Debug)]
+pub struct Limits {
+    value_bytes: u64,
+    siblings: u64,
+    sibling_bytes: u64,
+    /// Whether a key can hold several values.
+    pub keeps_siblings: bool,
+}
+
+impl Limits {
+    /// The limits that no setting can exceed.
+    pub const HIGHEST: Self = Self {
+        value_bytes: Parameter::VALUE_BYTES_MAX.max(),
+        siblings: Parameter::SIBLINGS_MAX.max(),
+        sibling_bytes: Parameter::SIBLING_BYTES_MAX.max(),
+        keeps_siblings: true,
     };
-    let mut total = 0;
-    for object in objects {
-        let bytes = object.encode()?.bytes().len() as u64;
-        check(Parameter::VALUE_BYTES_MAX, bytes, Code::TooLarge)?;
-        total += bytes;
+
+    /// Returns the limits of a cluster.
+    #[must_use]
+    pub fn of(config: &Config) -> Self {
+        Self {
+            value_bytes: config.get(Parameter::VALUE_BYTES_MAX),
+            siblings: config.get(Parameter::SIBLINGS_MAX),
+            sibling_bytes: config.get(Parameter::SIBLING_BYTES_MAX),
+            keeps_siblings: config.settings().merge == Merge::Siblings,
+        }
     }
-    if objects.len() > 1 && config.settings().merge == Merge::Siblings {
-        check(
-            Parameter::SIBLINGS_MAX,
-            objects.len() as u64,
-            Code::TooManySiblings,
-        )?;
-        check(Parameter::SIBLING_BYTES_MAX, total, Code::TooManySiblings)?;
+
+    /// Checks that a key can hold `siblings`, without decoding them.
+    pub(super) fn check(&self, siblings: &[Sibling<'_>]) -> ApiResult<()> {
+        let mut total = 0;
+        for sibling in siblings {
+            let bytes = sibling.stored_bytes()?;
+            check(
+                Parameter::VALUE_BYTES_MAX,
+                self.value_bytes,
+                bytes,
+                Code::TooLarge,
+            )?;
+            total += bytes;
+        }
+        if let count @ 2.. = siblings.len() as u64 {
+            let code = Code::TooManySiblings;
+            check(Parameter::SIBLINGS_MAX, self.siblings, count, code)?;
+            check(
+                Parameter::SIBLING_BYTES_MAX,
+                self.sibling_bytes,
+                total,
+                code,
+            )?;
+        }
+        Ok(())
     }
-    Ok(())
+}
+
+fn check(parameter: Parameter, limit: u64, needed: u64, code: Code) -> ApiResult<()> {
+    if needed <= limit {
+        return Ok(());
+    }
+    let remedy = match needed <= parameter.max() {
+        true => "raise that setting",
+        false => "it cannot be that high, so shorten the record",
+    };
+    Err(code.error(format!(
+        "the record needs a {} of {needed}, but it is {limit}; {remedy}, and import again",
+        parameter.name()
+    )))
 }

@@ -4,7 +4,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use super::splitter::{Splitter, damaged, parse_first};
-use super::{FORMAT, Record, Restored, VERSION};
+use super::{FORMAT, Record, VERSION};
 use crate::store::api::{ApiError, ApiResult};
 
 /// Reads any number of exports, or just some of their records, as they arrive. Its errors name the line.
@@ -120,6 +120,7 @@ impl Tally {
     fn add<'a>(&mut self, line: Parsed<'a>) -> ApiResult<Kind<'a>> {
         let fields = match line {
             Parsed::Record(record) => {
+                record.check()?;
                 self.keys += 1;
                 return Ok(Kind::Record(record));
             }
@@ -155,15 +156,14 @@ impl Tally {
     }
 }
 
-impl Line<'_> {
-    /// Validates and decodes the line, if it is a record.
-    pub fn record(&self) -> ApiResult<Option<Restored>> {
-        let restored = match &self.kind {
+impl<'a> Line<'a> {
+    /// Returns the line's record, if it is one. Fails if the export was broken off here.
+    pub fn into_record(self) -> ApiResult<Option<Record<'a>>> {
+        match self.kind {
             Kind::Header(_) | Kind::Trailer => Ok(None),
-            Kind::Record(record) => record.decode().map(Some),
+            Kind::Record(record) => Ok(Some(record)),
             Kind::Error => Err(damaged("the export failed here")),
-        };
-        restored.map_err(|error| at_line(self.number, error))
+        }
     }
 }
 

@@ -1,11 +1,17 @@
 //! A key's line in a backup, with its values still in base64.
 
 use std::borrow::Cow;
+use std::fmt;
 
-use serde::{Deserialize, Serialize};
+use serde::de::{IgnoredAny, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::store::api::{ApiError, ApiResult, Object};
+use crate::store::api::{ApiError, ApiResult, Code, KEY_BYTES_MAX, Object};
+use crate::store::model::config::Parameter;
+use crate::store::model::envelope;
 use crate::store::text::{decode_key, decode_value, encode_key, encode_value};
+
+const SIBLINGS_MAX: usize = Parameter::SIBLINGS_MAX.max() as usize;
 
 /// A key and its values, as text. A record that was parsed borrows from its line.
 #[derive(Debug, Serialize, Deserialize)]
@@ -14,7 +20,7 @@ pub struct Record<'a> {
     /// The key, percent-encoded.
     #[serde(borrow)]
     pub key: Cow<'a, str>,
-    #[serde(borrow)]
+    #[serde(borrow, deserialize_with = "bounded_siblings")]
     pub(super) siblings: Vec<Sibling<'a>>,
 }
 
@@ -30,15 +36,6 @@ pub(super) struct Sibling<'a> {
     pub(super) expires_at_ms: Option<u64>,
 }
 
-/// What a key holds after an import.
-#[derive(Debug)]
-pub struct Restored {
-    /// The key.
-    pub key: Vec<u8>,
-    /// The key's distinct values, including those that have expired.
-    pub objects: Vec<Object>,
-}
-
 impl<'a> Record<'a> {
     pub(super) fn of(key: &[u8], objects: &'a [Object]) -> Self {
         let sibling = |object: &'a Object| Sibling {
@@ -52,40 +49,91 @@ impl<'a> Record<'a> {
         }
     }
 
-    pub(super) fn decode(&self) -> ApiResult<Restored> {
+    /// Checks what holds for every store, and so bounds the memory that the record can take.
+    pub(super) fn check(&self) -> ApiResult<()> {
         if self.siblings.is_empty() {
             return Err(ApiError::bad_request("the record has no value"));
         }
-        let decode = |sibling: &Sibling<'_>| {
-            let bytes = decode_value(&sibling.value)?;
-            Object::new(
-                sibling.content_type.to_string(),
-                bytes,
-                sibling.expires_at_ms,
-            )
-        };
-        let objects = self.siblings.iter().map(decode).collect::<ApiResult<_>>()?;
-        Ok(Restored {
-            key: decode_key(&self.key)?,
-            objects: Object::distinct(objects),
-        })
+        if self.siblings.len() > SIBLINGS_MAX {
+            return Err(Code::TooManySiblings.error(format!(
+                "the record has more than {SIBLINGS_MAX} siblings, which no store can hold; shorten it"
+            )));
+        }
+        // An escape takes three bytes.
+        if self.key.len() > 3 * KEY_BYTES_MAX {
+            return Err(Code::KeyTooLong.error(format!(
+                "the key has more than {KEY_BYTES_MAX} bytes; use a shorter one"
+            )));
+        }
+        Ok(())
+    }
+
+    /// Validates and decodes the key.
+    pub fn decode_key(&self) -> ApiResult<Vec<u8>> {
+        decode_key(&self.key)
     }
 }
 
-impl Restored {
-    /// Decodes a line that was kept by itself, under its percent-encoded key.
-    pub(crate) fn from_line(encoded_key: &str, line: &[u8]) -> ApiResult<Self> {
-        match serde_json::from_slice::<Record<'_>>(line) {
-            Ok(record) if record.key == encoded_key => record.decode(),
-            Ok(_) => Err(ApiError::bad_request("it holds another key")),
-            Err(_) => Err(ApiError::bad_request("it is not in the format of a backup")),
+impl Sibling<'_> {
+    /// Returns the size that the limits apply to, which includes the content type.
+    pub(super) fn stored_bytes(&self) -> ApiResult<u64> {
+        // Only a value's first three bytes affect its envelope. Invalid base64 is reported later.
+        let start = self
+            .value
+            .get(..4)
+            .and_then(|start| decode_value(start).ok());
+        let start = start.unwrap_or_default();
+        let stored = envelope::encode(&self.content_type, &start).ok_or_else(|| {
+            ApiError::bad_request("the content type exceeds 255 bytes; shorten it")
+        })?;
+        let value_bytes = self.value.trim_end_matches('=').len() as u64 * 3 / 4;
+        Ok((stored.len() - start.len()) as u64 + value_bytes)
+    }
+
+    pub(super) fn decode(&self) -> ApiResult<Object> {
+        let bytes = decode_value(&self.value)?;
+        Object::new(self.content_type.to_string(), bytes, self.expires_at_ms)
+    }
+}
+
+/// Decodes a line that was kept by itself, under its percent-encoded key. Returns its key and values.
+pub(crate) fn decode_saved(encoded_key: &str, line: &[u8]) -> ApiResult<(Vec<u8>, Vec<Object>)> {
+    let record: Record<'_> = serde_json::from_slice(line)
+        .map_err(|_| ApiError::bad_request("it is not in the format of a backup"))?;
+    if record.key != encoded_key {
+        return Err(ApiError::bad_request("it holds another key"));
+    }
+    record.check()?;
+    let objects = record.siblings.iter().map(Sibling::decode);
+    let objects = Object::distinct(objects.collect::<ApiResult<_>>()?);
+    Ok((record.decode_key()?, objects))
+}
+
+/// Keeps at most one sibling more than [`Record::check`] allows. A line has room for millions.
+fn bounded_siblings<'de: 'a, 'a, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Vec<Sibling<'a>>, D::Error> {
+    struct Siblings;
+
+    impl<'de> Visitor<'de> for Siblings {
+        type Value = Vec<Sibling<'de>>;
+
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str("a list of siblings")
+        }
+
+        fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Self::Value, A::Error> {
+            let mut siblings = Vec::new();
+            while let Some(sibling) = list.next_element()? {
+                siblings.push(sibling);
+                if siblings.len() > SIBLINGS_MAX {
+                    IgnoredAny.visit_seq(list)?;
+                    break;
+                }
+            }
+            Ok(siblings)
         }
     }
 
-    /// Returns whether every value has expired at `unix_millis`.
-    #[must_use]
-    pub fn has_expired(&self, unix_millis: u64) -> bool {
-        let mut deadlines = self.objects.iter().map(|object| object.expires_at);
-        deadlines.all(|deadline| deadline.is_some_and(|at| at <= unix_millis))
-    }
+    deserializer.deserialize_seq(Siblings)
 }

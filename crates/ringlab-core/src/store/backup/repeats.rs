@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{Restored, at_line};
-use crate::store::api::{ApiError, ApiResult, Object};
+use super::Record;
+use super::record::Sibling;
+use crate::store::api::{ApiError, ApiResult};
+use crate::store::model::envelope;
 use crate::store::text::encode_key;
 
 /// Guards an import of missing keys. That would keep a key's first record, whereas any other import
@@ -22,23 +24,24 @@ struct Seen {
 
 impl RepeatedKeys {
     /// Remembers the record on `line`. Fails if an earlier one gave its key other values.
-    pub fn check(&mut self, line: u64, record: &Restored) -> ApiResult<()> {
-        let key = [
-            seahash::hash(&record.key),
-            seahash::hash_seeded(&record.key, 1, 2, 3, 4),
-        ];
-        let digest = record.objects.iter().map(digest).fold(0, u64::wrapping_add);
-        let first = self.first.entry(key).or_insert(Seen { line, digest });
+    pub fn check(&mut self, line: u64, record: &Record<'_>) -> ApiResult<()> {
+        let key = record.decode_key()?;
+        let hash = [seahash::hash(&key), seahash::hash_seeded(&key, 1, 2, 3, 4)];
+        let digest = record
+            .siblings
+            .iter()
+            .map(digest)
+            .fold(0, u64::wrapping_add);
+        let first = self.first.entry(hash).or_insert(Seen { line, digest });
         if first.digest == digest {
             return Ok(());
         }
-        let error = ApiError::bad_request(format!(
+        Err(ApiError::bad_request(format!(
             "key \"{:.200}\" has other values on line {}, and an import of missing keys would keep \
              those; import the backups one at a time, newest first",
-            encode_key(&record.key),
+            encode_key(&key),
             first.line
-        ));
-        Err(at_line(line, error))
+        )))
     }
 
     /// Returns roughly how much memory this holds. The nodes of a B-tree are at least half full.
@@ -48,9 +51,13 @@ impl RepeatedKeys {
     }
 }
 
-fn digest(object: &Object) -> u64 {
-    let content_type = seahash::hash(object.content_type_or_default().as_bytes());
-    let deadline = object.expires_at.unwrap_or(u64::MAX);
-    let fields = [seahash::hash(&object.bytes), content_type, deadline];
+fn digest(sibling: &Sibling<'_>) -> u64 {
+    let content_type = seahash::hash(envelope::or_default(&sibling.content_type).as_bytes());
+    let deadline = sibling.expires_at_ms.unwrap_or(u64::MAX);
+    let fields = [
+        seahash::hash(sibling.value.as_bytes()),
+        content_type,
+        deadline,
+    ];
     seahash::hash(fields.map(u64::to_le_bytes).as_flattened())
 }

@@ -16,8 +16,8 @@ use crate::http_error::{ApiResult, HttpResult};
 /// Import keys
 ///
 /// Takes an export, or just some of its record lines. Each record replaces its key's values, so a
-/// failed import can be repeated. Values keep their deadlines, so a key whose values have all expired
-/// is missing afterwards. Keys that are not in the backup are left alone.
+/// failed import can be repeated. Values keep their deadlines, and a record whose values have all
+/// expired changes nothing. Keys that are not in the backup are left alone.
 #[utoipa::path(
     post, path = "/v1/admin/import", tag = "admin",
     params(

@@ -96,6 +96,7 @@ fn an_import_drops_expired_values_and_merges_equal_ones(server: &TestServer) {
     let (sooner, later) = (now() + DAY_MS, 253_402_300_799_999);
     let records = [
         json!({"key": "expired", "siblings": [until(1)]}),
+        json!({"key": "missing", "siblings": [until(1)]}),
         json!({"key": "partly", "siblings": [until(1), {"value": "eQ=="}]}),
         json!({"key": "equal", "siblings": [until(later), until(sooner)]}),
         json!({"key": "forever", "siblings": [until(sooner), {"value": "eA=="}]}),
@@ -105,7 +106,8 @@ fn an_import_drops_expired_values_and_merges_equal_ones(server: &TestServer) {
     server
         .send("POST /v1/admin/import", &[], backup)
         .assert(200);
-    server.get("expired").assert(404);
+    assert_eq!(server.get("expired").assert(200).text(), "older");
+    server.get("missing").assert(404);
     assert_eq!(server.get("partly").assert(200).text(), "y");
     assert_eq!(server.get("equal").assert(200).expires_at(), Some(later));
     assert_eq!(server.get("forever").assert(200).expires_at(), None);

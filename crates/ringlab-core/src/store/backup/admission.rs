@@ -1,0 +1,80 @@
+//! Decides what an import does with a record, before any of its values is decoded.
+
+use std::collections::BTreeMap;
+
+use super::record::Sibling;
+use super::{Limits, Record};
+use crate::store::api::{ApiError, ApiResult, Code, Object};
+use crate::store::model::envelope;
+
+/// What an import does with a record.
+#[derive(Debug)]
+pub enum Admission<'a> {
+    /// It replaces the key's values with these.
+    Store(Values<'a>),
+    /// It leaves the key as it is, because all of the record's values have expired.
+    Expired,
+    /// The record has several values, and the store keeps only one. It skips the record, or fails with
+    /// this error.
+    HasSiblings(ApiError),
+}
+
+/// The distinct values of a record that have not expired. There is at least one, and they fit the limits.
+#[derive(Debug)]
+pub struct Values<'a> {
+    siblings: Vec<Sibling<'a>>,
+}
+
+impl<'a> Record<'a> {
+    /// Decides on the record, for a store with `limits` whose clock shows `unix_millis`.
+    pub fn admit(self, limits: &Limits, unix_millis: u64) -> ApiResult<Admission<'a>> {
+        let mut siblings = self.siblings;
+        siblings.retain(|sibling| sibling.expires_at_ms.is_none_or(|at| at > unix_millis));
+        remove_duplicates(&mut siblings);
+        match siblings.len() {
+            0 => Ok(Admission::Expired),
+            count @ 2.. if !limits.keeps_siblings => {
+                Ok(Admission::HasSiblings(Code::TooManySiblings.error(format!(
+                    "key \"{:.200}\" has {count} concurrent values, but this store keeps only one; merge \
+                     them at the source",
+                    self.key
+                ))))
+            }
+            _ => {
+                limits.check(&siblings)?;
+                Ok(Admission::Store(Values { siblings }))
+            }
+        }
+    }
+}
+
+impl Values<'_> {
+    /// Validates and decodes the values.
+    pub fn decode(&self) -> ApiResult<Vec<Object>> {
+        self.siblings.iter().map(Sibling::decode).collect()
+    }
+}
+
+/// Like [`Object::distinct`], keeps the first of equal values, and gives it their latest deadline.
+fn remove_duplicates(siblings: &mut Vec<Sibling<'_>>) {
+    if siblings.len() < 2 {
+        return;
+    }
+    let mut first_of = BTreeMap::new();
+    let firsts = siblings.iter().enumerate().map(|(index, sibling)| {
+        let content = (envelope::or_default(&sibling.content_type), &sibling.value);
+        *first_of.entry(content).or_insert(index)
+    });
+    let firsts = Vec::from_iter(firsts);
+    for (index, &first) in firsts.iter().enumerate() {
+        let deadlines = siblings[first]
+            .expires_at_ms
+            .zip(siblings[index].expires_at_ms);
+        siblings[first].expires_at_ms = deadlines.map(|(one, other)| one.max(other));
+    }
+    let mut is_first = firsts
+        .iter()
+        .enumerate()
+        .map(|(index, &first)| index == first);
+    siblings.retain(|_| is_first.next() == Some(true));
+}
