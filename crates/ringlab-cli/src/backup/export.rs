@@ -15,7 +15,7 @@ use ringlab_server::offline::{self, ExportError};
 use serde_json::json;
 
 use super::destination::{Exported, deliver};
-use super::reader::read_lines;
+use super::reader::{BUFFER_BYTES, read_lines};
 use crate::ClientCommand;
 use crate::output::{Output, key_count, set_total};
 
@@ -129,10 +129,17 @@ fn check_outside(file: &Path, directories: &[PathBuf]) -> Result<()> {
 
 /// Copies a complete backup and returns its number of keys.
 fn copy(response: Response, to: impl Write, bar: &ProgressBar) -> Result<u64> {
-    let mut to = BufWriter::new(to);
+    let mut to = BufWriter::with_capacity(BUFFER_BYTES, to);
     read_lines(response.into_body().into_reader(), |line| {
         match line.kind {
             Kind::Header(estimated_keys) => set_total(bar, estimated_keys),
+            // A server of an earlier release writes none.
+            Kind::Record(record) if !record.has_checksum() => {
+                let mut line = Vec::new();
+                record.with_checksum().write_line(&mut line);
+                bar.inc(1);
+                return Ok(to.write_all(&line)?);
+            }
             Kind::Record(_) => bar.inc(1),
             Kind::Trailer | Kind::Error => {}
         }

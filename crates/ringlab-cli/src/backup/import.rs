@@ -128,13 +128,13 @@ impl Import {
                 if let Kind::Header(estimated_keys) = line.kind {
                     set_total(bar, bar.position().saturating_add(estimated_keys));
                 }
-                let Kind::Record(record) = &line.kind else {
+                let Kind::Record(record) = line.kind else {
                     return Ok(());
                 };
-                if !batch.has_room_for(&line) {
+                if !batch.has_room_for(line.json.len()) {
                     uploads.start(take(&mut batch))?;
                 }
-                batch.add(&line, &record.key);
+                batch.add(line.number, record);
                 Ok(())
             });
             // The intact part of a damaged backup is restored before the damage is reported.

@@ -7,17 +7,22 @@ use ringlab_client::ApiError;
 use ringlab_core::store::backup::{Kind, Line, Reader};
 use serde::Deserialize;
 
+pub(super) const BUFFER_BYTES: usize = 128 << 10;
+
 #[derive(Deserialize)]
 struct ErrorLine {
     error: ApiError,
 }
 
-/// Visits each line, and checks that the backup is complete. The server validates the records.
+/// Visits each line, and checks that the backup is complete and matches its checksums.
 pub(super) fn read_lines(
     source: impl Read,
     mut visit: impl FnMut(Line<'_>) -> Result<()>,
 ) -> Result<()> {
-    let (mut source, mut reader) = (BufReader::new(source), Reader::default());
+    let (mut source, mut reader) = (
+        BufReader::with_capacity(BUFFER_BYTES, source),
+        Reader::default(),
+    );
     loop {
         let chunk = source.fill_buf()?;
         let length = chunk.len();

@@ -6,9 +6,8 @@ use std::thread::{Scope, ScopedJoinHandle};
 
 use anyhow::Result;
 use indicatif::ProgressBar;
-use ringlab_client::http::decode_key;
 use ringlab_client::{ApiError, Batch, ImportResponse};
-use ringlab_core::store::backup::Line;
+use ringlab_core::store::backup::Record;
 
 /// Enough to keep the server's nodes busy, but few enough to store well within `--timeout`.
 const BATCH_LINES: usize = 4096;
@@ -45,19 +44,17 @@ impl Lines {
         self.bytes.is_empty()
     }
 
-    pub(super) fn has_room_for(&self, line: &Line<'_>) -> bool {
-        let fits = self.bytes.len() + line.json.len() < Batch::PROXY_BYTES_MAX;
+    pub(super) fn has_room_for(&self, line_bytes: usize) -> bool {
+        let fits = self.bytes.len() + line_bytes < Batch::PROXY_BYTES_MAX;
         self.numbers.len() < BATCH_LINES && (fits || self.is_empty())
     }
 
     /// Adds a record. An invalid key is left for the server to report.
-    pub(super) fn add(&mut self, line: &Line<'_>, key: &str) {
-        // Servers of earlier releases need each record on one line.
-        self.bytes
-            .extend(line.json.iter().filter(|&&byte| byte != b'\n'));
-        self.bytes.push(b'\n');
-        self.numbers.push(line.number);
-        self.keys.extend(decode_key(key.as_bytes()));
+    pub(super) fn add(&mut self, number: u64, record: Record<'_>) {
+        self.numbers.push(number);
+        self.keys.extend(record.decode_key());
+        // The reader has verified the checksum, and a server that is still to be upgraded would refuse it.
+        record.without_checksum().write_line(&mut self.bytes);
     }
 }
 
@@ -142,8 +139,6 @@ mod tests {
     use std::sync::{Barrier, Mutex};
     use std::thread;
 
-    use ringlab_core::store::backup::Kind;
-
     use super::*;
 
     /// Uploads two batches of one key each to a fake server, which calls `on_send` with the batch's
@@ -151,7 +146,7 @@ mod tests {
     fn upload(keys: [&str; 2], on_send: impl Fn(u8, &ProgressBar) + Sync) {
         let bar = ProgressBar::hidden();
         let send = |bytes: Vec<u8>| {
-            on_send(bytes[0], &bar);
+            on_send(u8::from(bytes.ends_with(b"1\"}]}\n")), &bar);
             let mut response = ImportResponse::default();
             response.imported.keys = 1;
             Ok(response)
@@ -160,15 +155,8 @@ mod tests {
             let mut uploads = Uploads::new(scope, &send, &bar);
             for (index, key) in (0..).zip(keys) {
                 let mut lines = Lines::default();
-                let kind = Kind::Trailer;
-                lines.add(
-                    &Line {
-                        number: 1,
-                        json: &[index],
-                        kind,
-                    },
-                    key,
-                );
+                let line = format!(r#"{{"key":"{key}","siblings":[{{"value":"{index}"}}]}}"#);
+                lines.add(1, serde_json::from_str(&line).unwrap());
                 uploads.start(lines).unwrap();
             }
             uploads.finish().unwrap();

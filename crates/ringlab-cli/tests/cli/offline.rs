@@ -106,6 +106,7 @@ fn it_reads_every_released_format() {
         let sorted = |backup: &str| {
             let sort = |line: &&str| {
                 let mut record: Value = line.parse().unwrap();
+                record.as_object_mut().unwrap().remove("checksum");
                 let siblings = record["siblings"].as_array_mut();
                 siblings
                     .into_iter()

@@ -85,7 +85,7 @@ impl Cluster {
             let mut saved = None;
             let presentation = self.presentation();
             if let Some(entry) = presentation.entry(key, record.clone(), Content::Values)? {
-                let line = saved.insert(backup::record(&entry)?);
+                let line = saved.insert(backup::saved_record(&entry)?);
                 saved_versions::append(line, &record, &entry.objects)?;
             }
             changes.push((encode_key(key.bytes()), saved));

@@ -1,6 +1,6 @@
 //! Saves a key's versions with its values, so that its ETag and context outlast a reload.
 //!
-//! A saved record is the key's line of a backup, followed by its versions. A site can still have pages
+//! A saved record is the key's line of a backup without a checksum, followed by its versions. A site can still have pages
 //! of releases 0.6.0 and 0.7.0, which report a record with an unknown field as damaged. So the versions
 //! are written in base 4, with JSON's four whitespace characters as digits. Those releases skip them
 //! when they read a record, and drop them when they write it, which gives the key a new ETag.

@@ -2,11 +2,13 @@
 //!
 //! A backup holds no version vectors, so it can be imported into any cluster. A value that expires
 //! has its absolute deadline in `expires_at_ms`. An import refuses a field that it does not know,
-//! so a release without expiry refuses such a record, and reads every other.
+//! so damage to the name of `checksum` cannot turn the check off. For the same reason, releases
+//! before 2.0 refuse a record that has one.
 //!
 //! This module is public only for the server and the command. It is not part of the stable API.
 
 mod admission;
+mod checksum;
 mod limits;
 mod reader;
 mod record;
@@ -60,8 +62,21 @@ pub fn trailer(keys: u64) -> Vec<u8> {
 
 /// Formats a key's line, unless an import would refuse it.
 pub fn record(entry: &Entry) -> ApiResult<Vec<u8>> {
-    let record = Record::of(&entry.key, &entry.objects);
-    let line = line(&record);
+    format_record(
+        entry,
+        &Record::of(&entry.key, &entry.objects).with_checksum(),
+    )
+}
+
+/// Like [`record`], for a browser's saved store. That has no checksums, because pages of earlier
+/// releases share it.
+pub(crate) fn saved_record(entry: &Entry) -> ApiResult<Vec<u8>> {
+    format_record(entry, &Record::of(&entry.key, &entry.objects))
+}
+
+fn format_record(entry: &Entry, record: &Record<'_>) -> ApiResult<Vec<u8>> {
+    let mut line = Vec::new();
+    record.write_line(&mut line);
     let problem = if check_key(&entry.key).is_err() {
         format!("an import takes keys of 1 to {KEY_BYTES_MAX} bytes; rename it with its own client")
     } else if !entry.objects.iter().all(Object::has_printable_type) {

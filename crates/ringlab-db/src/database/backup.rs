@@ -85,9 +85,8 @@ impl Database {
     ///
     /// # Errors
     ///
-    /// Fails if the backup is malformed or cut off, if a record cannot be [put](Self::put), or if
-    /// `backup` fails. The error says which records were stored. A backup has no checksums, so
-    /// damage that leaves it well-formed goes unnoticed.
+    /// Fails if the backup is damaged or cut off, if a record cannot be [put](Self::put), or if
+    /// `backup` fails. The error says which records were stored.
     pub async fn import(&self, mut backup: impl Read) -> Result<u64, BackupError> {
         let start =
             |open: Arc<Open>| async move { Ok(Import::new(&open.store, ImportOptions::default())) };

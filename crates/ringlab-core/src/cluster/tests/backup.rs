@@ -9,9 +9,15 @@ use super::{SECOND, assert_fails, three};
 use crate::cluster::ImportOptions;
 use crate::kv::{Code, ReadOptions};
 
+/// As releases before 2.0 wrote it, without checksums.
 const BACKUP: &str = r#"{"format":"ringlab-export","version":1,"estimated_keys":2}
 {"key":"a%20%FF","siblings":[{"content_type":"text/csv","value":"","expires_at_ms":946684801000}]}
 {"key":"cart","siblings":[{"content_type":"a/b","value":"dGVh"},{"content_type":"a/b","value":"amFtLCByeWUgYW5kIG1pbGs="}]}
+{"end":true,"keys":2}
+"#;
+const CHECKED: &str = r#"{"format":"ringlab-export","version":1,"estimated_keys":2}
+{"key":"a%20%FF","siblings":[{"content_type":"text/csv","value":"","expires_at_ms":946684801000}],"checksum":"8580ac8dae82ce13"}
+{"key":"cart","siblings":[{"content_type":"a/b","value":"dGVh"},{"content_type":"a/b","value":"amFtLCByeWUgYW5kIG1pbGs="}],"checksum":"cc36ff907906eb59"}
 {"end":true,"keys":2}
 "#;
 
@@ -21,13 +27,56 @@ fn sorted_lines(text: &str) -> Vec<&str> {
     lines
 }
 
+fn with_sorted_fields(backup: &str) -> String {
+    let sort = |line: &str| line.parse::<serde_json::Value>().unwrap().to_string();
+    backup.lines().map(sort).collect()
+}
+
+#[test]
+fn every_flipped_bit_of_a_record_is_caught() {
+    let mut cluster = three().build().unwrap();
+    let records = CHECKED.find('\n').unwrap()..CHECKED.find("{\"end").unwrap();
+    for bit in 0..8 * CHECKED.len() {
+        let mut backup = Vec::from(CHECKED);
+        backup[bit / 8] ^= 1 << (bit % 8);
+        // A flip in the header's estimate does no harm.
+        if cluster.import(&backup).is_ok() {
+            assert!(!records.contains(&(bit / 8)), "{}", backup.escape_ascii());
+            let restored = cluster.export().unwrap();
+            assert_eq!(sorted_lines(&restored), sorted_lines(CHECKED));
+        }
+    }
+}
+
+#[test]
+fn a_backup_that_was_edited_imports_once_the_advice_is_followed() {
+    let mut cluster = three().build().unwrap();
+    let renamed = CHECKED.replace("cart", "bag");
+    let advice = "line 3: the record of key \"bag\" does not match its checksum; use an intact copy of the \
+                  backup, or remove the record's `checksum` field";
+    assert_fails(cluster.import(&renamed), Code::BadRequest, advice);
+    assert_eq!(
+        cluster.import(renamed.replace(r#","checksum":"cc36ff907906eb59""#, "")),
+        Ok(2)
+    );
+
+    let mut lines = Vec::from_iter(CHECKED.lines());
+    lines.remove(1);
+    let advice = "remove the export's first and last line";
+    assert_fails(cluster.import(lines.join("\n")), Code::BadRequest, advice);
+    assert_eq!(cluster.import(lines[1]), Ok(1));
+}
+
 #[test]
 fn a_backup_comes_back_as_it_was_however_it_was_saved() {
-    let marked = format!("\u{feff}{}", BACKUP.replace('\n', "\r\n"));
+    let marked = format!("\u{feff}{}", CHECKED.replace('\n', "\r\n"));
     for saved in [
         Vec::from(BACKUP),
-        BACKUP.trim_end().into(),
-        BACKUP.replace(',', ",\n  ").into(),
+        CHECKED.into(),
+        CHECKED.replace('/', "\\/").into(),
+        with_sorted_fields(CHECKED).into(),
+        CHECKED.trim_end().into(),
+        CHECKED.replace(',', ",\n  ").into(),
         marked.repeat(2).into(),
         marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
         marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
@@ -37,7 +86,7 @@ fn a_backup_comes_back_as_it_was_however_it_was_saved() {
         cluster.import(saved).unwrap();
         assert_eq!(
             sorted_lines(&cluster.export().unwrap()),
-            sorted_lines(BACKUP)
+            sorted_lines(CHECKED)
         );
     }
 }
@@ -158,7 +207,7 @@ fn an_export_needs_its_quorum() {
     cluster.crash_all(&["a", "b"]).unwrap();
     assert_fails(cluster.export(), Code::QuorumUnreachable, "restart them");
     let carts = cluster.export_with("c", ReadOptions::new().r(1)).unwrap();
-    assert_eq!(carts.lines().nth(1), BACKUP.lines().nth(2));
+    assert_eq!(carts.lines().nth(1), CHECKED.lines().nth(2));
     assert_eq!(carts.lines().count(), 3);
 }
 
@@ -221,6 +270,6 @@ fn a_replacing_import_leaves_exactly_the_backup_on_the_same_nodes() {
     cluster.add("a").unwrap();
     assert_eq!(
         sorted_lines(&cluster.export().unwrap()),
-        sorted_lines(BACKUP)
+        sorted_lines(CHECKED)
     );
 }

@@ -141,11 +141,11 @@ impl Tally {
         if fields.end {
             let found = self.keys - self.keys_at_header.take().unwrap_or_default();
             if found != fields.keys {
-                let problem = format!(
-                    "the export should have {} keys, but has {found}",
+                return Err(ApiError::bad_request(format!(
+                    "the export should have {} keys, but has {found}; use an intact copy of the backup, or \
+                     remove the export's first and last line if you have added or removed records on purpose",
                     fields.keys
-                );
-                return Err(damaged(&problem));
+                )));
             }
             return Ok(Kind::Trailer);
         }

@@ -12,6 +12,8 @@ use crate::store::model::envelope;
 use crate::store::text::{decode_key, decode_value, encode_key, encode_value};
 
 const SIBLINGS_MAX: usize = Parameter::SIBLINGS_MAX.max() as usize;
+/// Enough for the names, punctuation and numbers of a record, or of one sibling.
+const SYNTAX_BYTES: usize = 64;
 
 /// A key and its values, as text. A record that was parsed borrows from its line.
 #[derive(Debug, Serialize, Deserialize)]
@@ -22,12 +24,14 @@ pub struct Record<'a> {
     pub key: Cow<'a, str>,
     #[serde(borrow, deserialize_with = "bounded_siblings")]
     pub(super) siblings: Vec<Sibling<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) checksum: Option<String>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Sibling<'a> {
-    #[serde(borrow, default)]
+    #[serde(borrow, default, skip_serializing_if = "str::is_empty")]
     pub(super) content_type: Cow<'a, str>,
     /// In base64.
     #[serde(borrow)]
@@ -46,10 +50,11 @@ impl<'a> Record<'a> {
         Self {
             key: encode_key(key).into(),
             siblings: objects.iter().map(sibling).collect(),
+            checksum: None,
         }
     }
 
-    /// Checks what holds for every store, and so bounds the memory that the record can take.
+    /// Checks the limits that hold for every store, and the checksum.
     pub(super) fn check(&self) -> ApiResult<()> {
         if self.siblings.is_empty() {
             return Err(ApiError::bad_request("the record has no value"));
@@ -65,7 +70,18 @@ impl<'a> Record<'a> {
                 "the key has more than {KEY_BYTES_MAX} bytes; use a shorter one"
             )));
         }
-        Ok(())
+        self.verify_checksum()
+    }
+
+    /// Appends the record to `out`, as one line.
+    pub fn write_line(&self, out: &mut Vec<u8>) {
+        let sibling_bytes =
+            |sibling: &Sibling<'_>| sibling.content_type.len() + sibling.value.len() + SYNTAX_BYTES;
+        out.reserve(
+            self.key.len() + SYNTAX_BYTES + self.siblings.iter().map(sibling_bytes).sum::<usize>(),
+        );
+        serde_json::to_writer(&mut *out, self).expect("a record has only string keys");
+        out.push(b'\n');
     }
 
     /// Validates and decodes the key.
