@@ -1,5 +1,6 @@
 //! `ringlab export` and `ringlab import`. Both stream, so a backup may be larger than memory.
 
+mod check;
 mod destination;
 mod export;
 mod import;

@@ -11,7 +11,6 @@ use std::time::Duration;
 
 pub use self::batch::Destination;
 pub use self::export::Export;
-pub(crate) use self::import::Stored;
 pub use self::import::{Import, ImportOptions};
 use crate::api_error::{ApiError, ApiResult};
 

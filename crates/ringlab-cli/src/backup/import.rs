@@ -1,5 +1,5 @@
-//! Uploads a backup in batches, so that a slow source cannot time out a request and the progress
-//! bar counts only stored keys.
+//! Checks a backup if it can be read twice, and then uploads it in batches, so that a slow source cannot
+//! time out a request and the progress bar counts only stored keys.
 
 use std::fs::File;
 use std::io::{self, IsTerminal, Read, Seek};
@@ -8,20 +8,25 @@ use std::os::fd::AsFd;
 use std::path::{Path, PathBuf};
 use std::thread;
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use indicatif::ProgressBar;
 use ringlab_client::http::{Client, Method};
 use ringlab_client::{ApiError, ImportResponse};
-use ringlab_core::store::backup::{self, Kind, RepeatedKeys};
+use ringlab_core::store::backup::{self, Kind, Limits};
 use serde_json::json;
 
+use super::check::{Check, fetch_limits};
 use super::reader::read_lines;
 use super::uploads::{Lines, Uploads};
 use crate::ClientCommand;
-use crate::output::{Output, key_count, set_total};
+use crate::output::{Output, key_count, set_total, style};
 
 #[derive(Args)]
+#[command(
+    after_help = "A file is checked completely before anything is stored. A pipe is stored as it arrives, up to
+the first error."
+)]
 pub(crate) struct Import {
     /// File written by `ringlab export`, or - for stdin
     #[arg(default_value = "-")]
@@ -35,56 +40,33 @@ pub(crate) struct Import {
     /// Leave the keys that have a value as they are; keys deleted since the backup come back
     #[arg(long)]
     missing_only: bool,
+    /// Check the backup, and store nothing
+    #[arg(long)]
+    dry_run: bool,
 }
 
 impl ClientCommand for Import {
     fn run(self, client: &Client, output: Output) -> Result<()> {
-        let mut source = if self.file == Path::new("-") {
-            ensure!(
-                !io::stdin().is_terminal(),
-                "no backup; name a file or pipe one in"
-            );
-            File::from(io::stdin().as_fd().try_clone_to_owned()?)
-        } else {
-            let file = File::open(&self.file);
-            file.with_context(|| format!("cannot read {}", self.file.display()))?
-        };
-        if self.missing_only {
-            source = check_repeats(source).context("nothing was imported")?;
+        let mut source = self.open()?;
+        if self.dry_run {
+            return self.dry_run(&source, client, output);
         }
-        let bar = output.progress();
-        let result = self.upload(source, client, &bar);
-        let keys = bar.position();
-        bar.finish_and_clear();
-        let total = result
-            .with_context(|| format!("the import stopped with {} confirmed", key_count(keys)))?;
-        output.print(&json!(total), &describe(&total))
-    }
-}
-
-/// Looks for repeated keys before anything is stored, because a later import of missing keys would not
-/// replace the older values. Returns the backup, ready to be read again.
-fn check_repeats(mut source: File) -> Result<File> {
-    if !source.metadata()?.is_file() {
-        source = spool(source).context(
-            "cannot copy the backup to a temporary file; name a file instead, or set TMPDIR",
-        )?;
-    }
-    let start = source.stream_position()?;
-    let (mut repeated, mut checked) = (RepeatedKeys::default(), Ok(()));
-    // Damage ends this pass. The upload reports it, after it has restored the intact part.
-    let _ = read_lines(&source, |line| {
-        if let Kind::Record(record) = &line.kind {
-            checked = repeated
-                .check(line.number, record)
-                .map_err(|error| backup::at_line(line.number, error));
+        // A repeated key must be found first, because another import would not replace its older values.
+        if self.missing_only && !source.metadata()?.is_file() {
+            source = spool(source).context(
+                "cannot copy the backup to a temporary file; name a file instead, or set TMPDIR",
+            )?;
         }
-        ensure!(checked.is_ok());
-        Ok(())
-    });
-    checked.map_err(|error| anyhow!("{error}"))?;
-    source.seek(io::SeekFrom::Start(start))?;
-    Ok(source)
+        if source.metadata()?.is_file() {
+            let start = source.stream_position()?;
+            fetch_limits(client)
+                .and_then(|limits| self.check(&source, limits, output))
+                .context("nothing was imported")?;
+            source.seek(io::SeekFrom::Start(start))?;
+        }
+        let total = self.upload(source, client, &output.progress())?;
+        output.print(&json!(total), &describe(&total, "imported", "skipped"))
+    }
 }
 
 fn spool(mut pipe: File) -> io::Result<File> {
@@ -94,9 +76,9 @@ fn spool(mut pipe: File) -> io::Result<File> {
     Ok(copy)
 }
 
-fn describe(total: &ImportResponse) -> Vec<String> {
+fn describe(total: &ImportResponse, imported: &str, skipped: &str) -> Vec<String> {
     let live = total.imported.keys.saturating_sub(total.expired);
-    let mut lines = vec![format!("imported {}", key_count(live))];
+    let mut lines = vec![format!("{imported} {}", key_count(live))];
     if total.expired > 0 {
         let keys = key_count(total.expired);
         lines.push(format!("{keys} in the backup had expired"));
@@ -108,12 +90,48 @@ fn describe(total: &ImportResponse) -> Vec<String> {
         ));
     }
     for key in &total.imported.skipped {
-        lines.push(format!("skipped {key}, which has siblings"));
+        lines.push(format!("{skipped} {key}, which has siblings"));
     }
     lines
 }
 
 impl Import {
+    fn open(&self) -> Result<File> {
+        if self.file != Path::new("-") {
+            let file = File::open(&self.file);
+            return file.with_context(|| format!("cannot read {}", self.file.display()));
+        }
+        ensure!(
+            !io::stdin().is_terminal(),
+            "no backup; name a file or pipe one in"
+        );
+        Ok(File::from(io::stdin().as_fd().try_clone_to_owned()?))
+    }
+
+    /// A backup can be verified on a machine that has no server.
+    fn dry_run(&self, source: &File, client: &Client, output: Output) -> Result<()> {
+        let is_unreachable = |error: &ApiError| error.code == "connection_failed";
+        let limits = match fetch_limits(client) {
+            Err(error) if error.downcast_ref().is_some_and(is_unreachable) => None,
+            result => Some(result?),
+        };
+        let found = self.check(source, limits.unwrap_or(Limits::HIGHEST), output)?;
+        let mut lines = describe(&found, "checked", "would skip");
+        lines[0] += "; nothing was imported";
+        if limits.is_none() {
+            lines.push("no server answered, so its limits were not checked".into());
+        }
+        let mut document = json!(found);
+        document["limits_checked"] = limits.is_some().into();
+        output.print(&document, &lines)
+    }
+
+    fn check(&self, source: &File, limits: Limits, output: Output) -> Result<ImportResponse> {
+        let bar = output.progress();
+        bar.set_style(style("{spinner} checked {human_pos} keys, {elapsed}"));
+        Check::new(limits, self.skip_siblings, self.missing_only).run(source, &bar)
+    }
+
     fn upload(
         &self,
         source: impl Read,
@@ -137,12 +155,23 @@ impl Import {
                 batch.add(line.number, record);
                 Ok(())
             });
-            // The intact part of a damaged backup is restored before the damage is reported.
-            if read.is_ok() || !batch.is_empty() {
-                uploads.start(batch)?;
-            }
-            let total = uploads.finish()?;
-            read.map(|()| total)
+            // The intact part of a damaged stream is restored before the damage is reported.
+            let sent = match read.is_ok() || !batch.is_empty() {
+                true => uploads.start(batch),
+                false => Ok(()),
+            };
+            let Err(error) = sent.and_then(|()| uploads.finish()).and(read) else {
+                return Ok(uploads.total);
+            };
+            let (confirmed, stored) = (key_count(bar.position()), uploads.stored);
+            let cause = error.downcast_ref::<ApiError>();
+            bail!(ApiError {
+                code: cause.map_or(ApiError::FAILED, |cause| &cause.code).into(),
+                message: format!(
+                    "the import stopped with {confirmed} confirmed: {error:#}; {stored}"
+                ),
+                may_be_stored: stored.may_have_any(),
+            })
         })
     }
 

@@ -4,6 +4,7 @@ use std::io::{BufRead, BufReader, Read};
 
 use anyhow::{Result, anyhow, bail};
 use ringlab_client::ApiError;
+use ringlab_core::store::api;
 use ringlab_core::store::backup::{Kind, Line, Reader};
 use serde::Deserialize;
 
@@ -31,7 +32,7 @@ pub(super) fn read_lines(
             _ => reader.push(chunk),
         }
         source.consume(length);
-        while let Some(line) = reader.next_line().map_err(|error| anyhow!("{error}"))? {
+        while let Some(line) = reader.next_line().map_err(from_core)? {
             if let Kind::Error = line.kind {
                 let error = match serde_json::from_slice(line.json) {
                     Ok(ErrorLine { error }) => anyhow!(error),
@@ -45,4 +46,9 @@ pub(super) fn read_lines(
             return Ok(());
         }
     }
+}
+
+/// Converts an error of the core to the one that a server would answer with.
+pub(super) fn from_core(error: api::ApiError) -> ApiError {
+    ApiError::new(error.code.name(), error.to_string())
 }

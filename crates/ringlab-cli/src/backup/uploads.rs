@@ -7,7 +7,7 @@ use std::thread::{Scope, ScopedJoinHandle};
 use anyhow::Result;
 use indicatif::ProgressBar;
 use ringlab_client::{ApiError, Batch, ImportResponse};
-use ringlab_core::store::backup::Record;
+use ringlab_core::store::backup::{Record, Stored};
 
 /// Enough to keep the server's nodes busy, but few enough to store well within `--timeout`.
 const BATCH_LINES: usize = 4096;
@@ -31,12 +31,15 @@ pub(super) struct Uploads<'scope, 'env> {
     bar: &'env ProgressBar,
     /// Oldest first.
     in_flight: VecDeque<Upload<'scope>>,
-    total: ImportResponse,
+    /// The sum of the confirmed batches.
+    pub(super) total: ImportResponse,
+    pub(super) stored: Stored,
 }
 
 struct Upload<'scope> {
     keys: HashSet<Vec<u8>>,
-    thread: ScopedJoinHandle<'scope, Result<ImportResponse>>,
+    last_line: u64,
+    thread: ScopedJoinHandle<'scope, Result<ImportResponse, ApiError>>,
 }
 
 impl Lines {
@@ -70,6 +73,7 @@ impl<'scope, 'env> Uploads<'scope, 'env> {
             bar,
             in_flight: VecDeque::new(),
             total: ImportResponse::default(),
+            stored: Stored::default(),
         }
     }
 
@@ -88,26 +92,35 @@ impl<'scope, 'env> Uploads<'scope, 'env> {
         while self.in_flight.len() >= IN_FLIGHT_MAX || self.in_flight.iter().any(must_join) {
             self.join_oldest()?;
         }
-        let send = self.send;
-        let upload = move || send(bytes).map_err(|error| renumber(error, &numbers).into());
+        let (send, last_line) = (self.send, numbers.last().copied().unwrap_or_default());
+        let upload = move || send(bytes).map_err(|error| renumber(error, &numbers));
         let thread = self.scope.spawn(upload);
-        self.in_flight.push_back(Upload { keys, thread });
+        self.in_flight.push_back(Upload {
+            keys,
+            last_line,
+            thread,
+        });
         Ok(())
     }
 
-    /// Waits for all batches, and returns the sum of their results.
-    pub(super) fn finish(mut self) -> Result<ImportResponse> {
+    /// Waits for all batches.
+    pub(super) fn finish(&mut self) -> Result<()> {
         while !self.in_flight.is_empty() {
             self.join_oldest()?;
         }
-        Ok(self.total)
+        Ok(())
     }
 
     fn join_oldest(&mut self) -> Result<()> {
         if let Some(upload) = self.in_flight.pop_front() {
             let result = upload.thread.join().expect("an upload does not panic");
-            // The error of a later batch must not replace this one.
-            let response = result.inspect_err(|_| self.in_flight.clear())?;
+            let response = result.inspect_err(|error| {
+                self.stored.may_have_more = error.may_be_stored || !self.in_flight.is_empty();
+                // The error of a later batch must not replace this one.
+                self.in_flight.clear();
+            })?;
+            self.stored.records += response.imported.keys;
+            self.stored.line = upload.last_line;
             self.bar.inc(response.imported.keys + response.kept);
             self.total.imported.keys += response.imported.keys;
             self.total
@@ -121,8 +134,12 @@ impl<'scope, 'env> Uploads<'scope, 'env> {
     }
 }
 
-/// Replaces the line of a batch, which the server names, with that of the file.
+/// Replaces the line of a batch, which the server names, with that of the file. What it says about
+/// the batch's other lines is dropped.
 fn renumber(mut error: ApiError, numbers: &[u64]) -> ApiError {
+    if let Some(index) = error.message.rfind(Stored::OF_REQUEST) {
+        error.message.truncate(index);
+    }
     let renumbered = error.message.strip_prefix("line ").and_then(|rest| {
         let (line, cause) = rest.split_once(':')?;
         let index = line.parse::<usize>().ok()?.checked_sub(1)?;

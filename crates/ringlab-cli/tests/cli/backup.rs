@@ -110,7 +110,7 @@ fn a_damaged_backup_is_reported_with_its_line() {
         (&[&HEADER.replace('1', "2")], "line 1: this release reads"),
         (
             &[HEADER, RECORD],
-            "1 key confirmed: line 2: the export is truncated",
+            "nothing was imported: line 2: the export is truncated",
         ),
         (&[HEADER, &RECORD[..20]], "line 2: the line is truncated"),
         (
@@ -123,6 +123,71 @@ fn a_damaged_backup_is_reported_with_its_line() {
         fs::write(server.path("backup"), lines.join("\n")).unwrap();
         server.fails(&["import", "backup"], 1, message);
     }
+    assert!(server.contents().is_empty());
+}
+
+#[test]
+fn a_flipped_bit_stops_a_file_before_its_first_record_and_a_stream_at_that_line() {
+    let server = Server::start(&["--nodes=1"]);
+    server.fill(0..3, "1000");
+    let intact = server.ok(&["export"]);
+    server.ok(&["delete", "--all"]);
+    let mut damaged = intact.clone();
+    let at = intact.rfind("MTAwMA==").unwrap();
+    damaged.replace_range(at..at + 8, "MTAwOA==");
+    fs::write(server.path("damaged"), &damaged).unwrap();
+
+    let refusal = |script: &str| server.shell(&format!("{script} 2>&1 || test $? = 1"));
+    for script in [
+        "ringlab import damaged",
+        "ringlab import < damaged",
+        "ringlab import damaged --dry-run",
+        "cat damaged | ringlab import --dry-run",
+        "cat damaged | ringlab import --missing-only",
+    ] {
+        let message = refusal(script);
+        assert!(message.contains("line 4: the record of key"), "{message}");
+        assert!(server.contents().is_empty(), "{script}");
+    }
+    let (status, body) = server
+        .http()
+        .send("POST", "/v1/admin/import", &damaged)
+        .unwrap();
+    assert_eq!(status, 400);
+    assert!(
+        body.contains("checksum") && body.contains("nothing was stored"),
+        "{body}"
+    );
+
+    for script in [
+        "cat damaged | ringlab import",
+        "cat damaged | ringlab import /dev/stdin",
+    ] {
+        let message = refusal(script);
+        let outcome = "the records up to line 3 are stored, and no others";
+        assert!(message.contains(outcome), "{message}");
+        assert_eq!(server.json(&["delete", "--all"])["keys"], 2);
+    }
+}
+
+#[test]
+fn a_dry_run_stores_nothing_and_needs_no_server() {
+    let mut server = Server::start(&["--nodes=1", "--set=merge=last-writer-wins"]);
+    let plain = r#"{"key":"a","siblings":[{"value":"YQ=="}]}"#;
+    fs::write(server.path("backup"), [plain, RECORD].join("\n")).unwrap();
+    server.fails(&["import", "backup"], 4, "--skip-siblings");
+    let dry_run = ["import", "backup", "--dry-run"];
+    server.fails(&dry_run, 4, "--skip-siblings");
+    assert_eq!(
+        server.json(&[&dry_run[..], &["--skip-siblings"]].concat()),
+        serde_json::json!({ "keys": 1, "skipped": ["cart"], "limits_checked": true })
+    );
+    assert!(server.contents().is_empty());
+    server.stop();
+    assert_eq!(
+        server.json(&dry_run),
+        serde_json::json!({ "keys": 2, "limits_checked": false })
+    );
 }
 
 #[test]
@@ -215,7 +280,12 @@ fn the_command_the_route_and_the_library_name_the_same_line() {
         assert!(error.contains(&line), "{error}");
         fs::write(server.path("backup"), &text).unwrap();
         let status = if text.contains(RECORD) { 4 } else { 1 };
-        server.fails(&["import", "backup"], status, &format!("confirmed: {line}"));
+        server.fails(&["import", "backup"], status, &format!("imported: {line}"));
+        let piped = server.shell("cat backup | ringlab import 2>&1 || true");
+        assert!(
+            piped.contains(&format!("confirmed: {line}")) && !piped.contains("this request"),
+            "{piped}"
+        );
         let compact = text.replace(' ', "");
         let (_, body) = server
             .http()

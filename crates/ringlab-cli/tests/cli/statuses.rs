@@ -85,8 +85,9 @@ fn a_write_whose_answer_is_cut_short_may_be_stored() {
     let mut workspace = Server::new(&[]);
     workspace.url = answering(200, "{");
     fs::write(workspace.path("backup"), RECORD).unwrap();
-    for line in ["import backup --json", "increment k --json"] {
-        workspace.fails(&words(line), 1, r#""may_be_stored":true"#);
+    for line in ["cat backup | ringlab import", "ringlab increment k"] {
+        let error = workspace.shell(&format!("{line} --json 2>&1 || test $? = 1"));
+        assert!(error.contains(r#""may_be_stored":true"#), "{error}");
     }
 }
 

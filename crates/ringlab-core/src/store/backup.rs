@@ -14,6 +14,7 @@ mod reader;
 mod record;
 mod repeats;
 mod splitter;
+mod stored;
 
 use serde::Serialize;
 
@@ -23,6 +24,7 @@ pub use self::reader::{Kind, Line, Reader, at_line};
 pub use self::record::Record;
 pub(crate) use self::record::decode_saved;
 pub use self::repeats::RepeatedKeys;
+pub use self::stored::Stored;
 use super::api::{ApiResult, Code, Entry, KEY_BYTES_MAX, Object, check_key};
 
 const FORMAT: &str = "ringlab-export";

@@ -4,7 +4,7 @@ use std::mem;
 
 use ringlab_client::ImportResponse;
 use ringlab_core::store::api::Quorum;
-use ringlab_core::store::backup::{Admission, Limits, Line, Reader, RepeatedKeys, at_line};
+use ringlab_core::store::backup::{Admission, Limits, Line, Reader, RepeatedKeys, Stored, at_line};
 use ringlab_core::store::text::encode_key;
 
 use super::batch::{BatchWriter, Destination, Fate, Pending};
@@ -23,17 +23,6 @@ pub struct ImportOptions {
     pub missing_only: bool,
     /// Whether to list a key with siblings that the store cannot keep, instead of failing.
     pub skips_siblings: bool,
-}
-
-/// The part of a backup that an import has stored.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Stored {
-    /// The number of records, from the first, that are certainly stored.
-    pub(crate) records: u64,
-    /// The line of the last of them.
-    pub(crate) line: u64,
-    /// Whether some later records may be stored too.
-    pub(crate) may_have_more: bool,
 }
 
 /// An import in progress. It must not be continued after an error.
@@ -85,7 +74,7 @@ impl Import {
         self.has_written
     }
 
-    pub(crate) const fn stored(&self) -> Stored {
+    pub const fn stored(&self) -> Stored {
         self.stored
     }
 

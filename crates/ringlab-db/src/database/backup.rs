@@ -6,11 +6,12 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::sync::Arc;
 
 use ringlab_core::store::api::{Quorum, Scan};
+use ringlab_core::store::backup::Stored;
 
 use super::lifecycle::Open;
 use super::{BackupError, Database, for_library};
 use crate::api_error::ApiError;
-use crate::backup::{Destination, Export, Import, ImportOptions, Stored};
+use crate::backup::{Destination, Export, Import, ImportOptions};
 
 /// How much of a backup is read at a time. The store's thread parses it without a pause.
 const CHUNK_BYTES: usize = 64 << 10;

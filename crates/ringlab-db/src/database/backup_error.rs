@@ -3,9 +3,9 @@
 use std::{error, fmt, io};
 
 use ringlab_core::kv;
+use ringlab_core::store::backup::Stored;
 
 use crate::api_error::ApiError;
-use crate::backup::Stored;
 
 /// The reason that [`Database::export`](super::Database::export) or
 /// [`import`](super::Database::import) failed, and what it has left behind.
@@ -44,8 +44,7 @@ impl BackupError {
     /// Returns whether an import may have changed any key.
     #[must_use]
     pub fn may_be_stored(&self) -> bool {
-        self.stored
-            .is_some_and(|stored| stored.records > 0 || stored.may_have_more)
+        self.stored.is_some_and(Stored::may_have_any)
     }
 
     pub(super) fn export(cause: impl Into<Cause>) -> Self {
@@ -83,25 +82,9 @@ impl fmt::Display for BackupError {
             (Cause::Io(error), None) => write!(f, "cannot write the backup: {error}"),
             (Cause::Io(error), Some(_)) => write!(f, "cannot read the backup: {error}"),
         }?;
-        let Some(Stored {
-            records,
-            line,
-            may_have_more,
-        }) = self.stored
-        else {
-            return f.write_str("; the backup is incomplete");
-        };
-        match (records, may_have_more) {
-            (0, false) => f.write_str("; nothing was stored"),
-            (0, true) => f.write_str("; some records may be stored"),
-            (_, false) => write!(
-                f,
-                "; the records up to line {line} are stored, and no others"
-            ),
-            (_, true) => write!(
-                f,
-                "; the records up to line {line} are stored, and later ones may be"
-            ),
+        match self.stored {
+            Some(stored) => write!(f, "; {stored}"),
+            None => f.write_str("; the backup is incomplete"),
         }
     }
 }

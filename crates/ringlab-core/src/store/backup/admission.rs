@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use bytes::Bytes;
+
 use super::record::Sibling;
 use super::{Limits, Record};
 use crate::store::api::{ApiError, ApiResult, Code, Object};
@@ -23,11 +25,13 @@ pub enum Admission<'a> {
 #[derive(Debug)]
 pub struct Values<'a> {
     siblings: Vec<Sibling<'a>>,
+    has_checksum: bool,
 }
 
 impl<'a> Record<'a> {
     /// Decides on the record, for a store with `limits` whose clock shows `unix_millis`.
     pub fn admit(self, limits: &Limits, unix_millis: u64) -> ApiResult<Admission<'a>> {
+        let has_checksum = self.has_checksum();
         let mut siblings = self.siblings;
         siblings.retain(|sibling| sibling.expires_at_ms.is_none_or(|at| at > unix_millis));
         remove_duplicates(&mut siblings);
@@ -42,13 +46,28 @@ impl<'a> Record<'a> {
             }
             _ => {
                 limits.check(&siblings)?;
-                Ok(Admission::Store(Values { siblings }))
+                Ok(Admission::Store(Values { siblings, has_checksum }))
             }
         }
     }
 }
 
 impl Values<'_> {
+    /// Fails like [`Self::decode`], but is faster: base64 that matches a checksum is as it was exported.
+    pub fn validate(&self) -> ApiResult<()> {
+        for sibling in &self.siblings {
+            match self.has_checksum {
+                true => Object::new(
+                    sibling.content_type.to_string(),
+                    Bytes::new(),
+                    sibling.expires_at_ms,
+                )?,
+                false => sibling.decode()?,
+            };
+        }
+        Ok(())
+    }
+
     /// Validates and decodes the values.
     pub fn decode(&self) -> ApiResult<Vec<Object>> {
         self.siblings.iter().map(Sibling::decode).collect()

@@ -20,8 +20,8 @@ use crate::workers::offload;
 
 /// Export keys
 ///
-/// Streams a header line, a line per key and `{"end":true,"keys":N}`. If the export fails midway,
-/// the last line is an error instead. Writes made during the export may or may not be included.
+/// Streams a header line, a line with a checksum per key, and `{"end":true,"keys":N}`. If the export
+/// fails midway, the last line is an error instead. Writes made during the export may or may not be included.
 #[utoipa::path(
     get, path = "/v1/admin/export", tag = "admin",
     params(("prefix" = Option<String>, Query), ("r" = Option<u32>, Query)),

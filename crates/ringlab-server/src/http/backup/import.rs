@@ -5,6 +5,7 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::Uri;
 use ringlab_client::ImportResponse;
+use ringlab_core::store::backup::Stored;
 use ringlab_db::backup::{Destination, Import, ImportOptions};
 use tokio::time::Instant;
 
@@ -18,6 +19,9 @@ use crate::http_error::{ApiResult, HttpResult};
 /// Takes an export, or just some of its record lines. Each record replaces its key's values, so a
 /// failed import can be repeated. Values keep their deadlines, and a record whose values have all
 /// expired changes nothing. Keys that are not in the backup are left alone.
+///
+/// It stops at the first record that is malformed, exceeds a limit or does not match its checksum. The
+/// error names that line, and says which records were stored.
 #[utoipa::path(
     post, path = "/v1/admin/import", tag = "admin",
     params(
@@ -43,7 +47,10 @@ pub(super) async fn import_keys(
     };
     let mut import = Import::new(&app.store, options);
     let result = read(&app, &mut import, body).await;
-    result.map_err(|error| error.uncertain_if(import.has_written()))?;
+    result.map_err(|mut error| {
+        error.message += &format!("{}{}", Stored::OF_REQUEST, import.stored());
+        error.uncertain_if(import.has_written())
+    })?;
     Ok(Json(import.into_response()))
 }
 
