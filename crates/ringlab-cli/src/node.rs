@@ -129,17 +129,30 @@ impl ChangeOptions {
             .query("force", self.force.then_some(true))
             .query("wait", Some(0))
             .fetch()?;
-        let mut warnings = Vec::new();
+        let (mut warnings, mut departing) = (Vec::new(), Vec::new());
         if document["state"] != "preview" && !self.no_wait {
             let status = status::wait_for_change(client, output)?;
             if document["state"] == "running" {
                 status::check_applied(&status, Plan::deserialize(&document)?.layout)?;
             }
             warnings.extend(status::warning_lines(&status.warnings));
+            // A node in a process of its own is departing only while it holds hints.
+            if status.nodes.iter().any(|node| node.address.is_some()) {
+                departing = status.departing;
+            }
             document["state"] = "done".into();
         }
-        let lines = [lines(&Plan::deserialize(&document)?), warnings].concat();
-        output.print(&document, &lines)
+        let plan = Plan::deserialize(&document)?;
+        output.print(&document, &[lines(&plan), warnings].concat())?;
+        // A script would go on to stop the process, and lose the writes that it holds for others.
+        departing.retain(|id| plan.removed.contains(id));
+        ensure!(
+            departing.is_empty(),
+            "the layout has changed, but hints are left on {}; keep its process running until \
+             `ringlab status` no longer warns of them",
+            node_list(&departing)
+        );
+        Ok(())
     }
 }
 

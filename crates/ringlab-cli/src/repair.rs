@@ -53,6 +53,18 @@ impl ClientCommand for Repair {
                     let message = format!("the repair could not restore everything: {damage}");
                     bail!(ApiError::new("unavailable", message));
                 }
+                // Nobody waits for a node that shares no keys.
+                let down = self
+                    .chosen(&status)
+                    .filter(|node| node.state == NodeCondition::Down);
+                let down = Vec::from_iter(down.map(|node| node.id));
+                if !down.is_empty() && !self.no_wait {
+                    let message = format!(
+                        "the repair is incomplete: {} must be started or removed, and then repaired",
+                        node_list(&down)
+                    );
+                    bail!(ApiError::new("unavailable", message));
+                }
                 let header = ["ID", "STATE", "KEYS", "REPAIRED"];
                 return output.print(&document, &table(header, self.chosen(&status).map(row)));
             }

@@ -32,9 +32,8 @@ impl ClientCommand for Show {
         let response = StatusResponse::deserialize(&document)?;
         let lines = match response.status {
             StoreStatus::Ringlab(status) => {
-                // Servers of earlier releases lack this route.
-                let health = client.request(Method::GET, "/v1/admin/health").fetch();
-                lines(&status, &response.releases, health.ok().as_ref())
+                let health = client.request(Method::GET, "/v1/admin/health").fetch()?;
+                lines(&status, &response.releases, &health)
             }
             StoreStatus::Valkey(status) => {
                 let mut lines = valkey::lines(&status, &response.write_refusals);
@@ -53,13 +52,10 @@ pub(crate) fn check_applied(status: &Status, layout: u64) -> Result<()> {
     Ok(())
 }
 
-fn lines(status: &Status, releases: &[NodeRelease], health: Option<&Health>) -> Vec<String> {
+fn lines(status: &Status, releases: &[NodeRelease], health: &Health) -> Vec<String> {
     let (cluster, layout) = (&status.cluster, status.layout);
-    let (is_ready, n, r, w) = match health {
-        Some(health) => (health.ready, health.n, health.r, health.w),
-        None => (status.ready, status.n, status.r, status.w),
-    };
-    let ready = if is_ready { "ready" } else { "not ready" };
+    let Health { n, r, w, .. } = health;
+    let ready = if health.ready { "ready" } else { "not ready" };
     let mut lines = vec![format!(
         "cluster {cluster}: {ready}, layout {layout}, N={n} R={r} W={w}"
     )];
@@ -77,11 +73,7 @@ fn lines(status: &Status, releases: &[NodeRelease], health: Option<&Health>) -> 
             .iter()
             .map(|address| format!("standby: {address}")),
     );
-    lines.extend(
-        health
-            .into_iter()
-            .flat_map(|health| health.problems.clone()),
-    );
+    lines.extend_from_slice(&health.problems);
     for node in &status.nodes {
         lines.extend(
             node.problem

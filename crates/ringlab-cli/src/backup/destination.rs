@@ -6,7 +6,7 @@ use std::os::fd::AsRawFd;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{self, Path, PathBuf};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use indicatif::ProgressBar;
 use rustix::fs::{AtFlags, CWD, linkat};
 use serde_json::{Value, json};
@@ -21,6 +21,8 @@ pub(super) struct Exported {
     pub(super) warnings: Vec<String>,
     /// Whether it can stand in for an earlier backup. If not, that may be the last copy of some keys.
     pub(super) supersedes: bool,
+    /// Why the command fails although it has written the backup.
+    pub(super) failure: Option<&'static str>,
 }
 
 /// Has `export` write to `path`, where `-` is stdout, and prints its report.
@@ -49,7 +51,11 @@ pub(super) fn deliver(
             writeln!(io::stderr(), "warning: {}", escape(warning))?;
         }
     }
-    output.write(summary, &exported.document, &[exported.headline])
+    output.write(summary, &exported.document, &[exported.headline])?;
+    if let Some(failure) = exported.failure {
+        bail!(failure);
+    }
+    Ok(())
 }
 
 /// Replaces the file at `path` atomically and durably. A device or pipe is written in place.

@@ -19,7 +19,15 @@ use super::reader::{BUFFER_BYTES, read_lines};
 use crate::ClientCommand;
 use crate::output::{Output, key_count, set_total};
 
+const POSSIBLE_LOSS: &str = "the backup has all that the cluster holds, but the cluster may have lost \
+                             writes; follow the warning in `ringlab status`";
+const INCOMPLETE: &str = "the backup was written, but may lack keys or recent writes; name the \
+                          directories of all nodes, or accept whatever is left with --salvage";
+
 #[derive(Args)]
+#[command(
+    after_help = "If the backup may be incomplete, it is still written, but the exit status is 1 without --salvage."
+)]
 pub(crate) struct Export {
     /// File to write, or - for stdout; an existing file is replaced only on success [default: -]
     file: Option<PathBuf>,
@@ -32,7 +40,7 @@ pub(crate) struct Export {
     /// Read these directories of stopped nodes, or snapshots of them, instead of a server
     #[arg(long, value_name = "DIR", num_args = 1..)]
     data: Vec<PathBuf>,
-    /// Also read what verifies in files that were set aside; deleted keys may come back
+    /// Accept an incomplete backup, and also read files that were set aside; deleted keys may come back
     #[arg(long, requires = "data")]
     salvage: bool,
 }
@@ -46,7 +54,7 @@ impl ClientCommand for Export {
             .send()?;
         deliver(&self.file.unwrap_or("-".into()), output, |to, bar| {
             let keys = copy(response, to, bar)?;
-            // Gateways and earlier releases lack this route.
+            // Gateways lack this route.
             let health = client.request(Method::GET, "/v1/admin/health").fetch();
             let is_complete = !health.is_ok_and(|health: Health| health.possibly_lost > 0.0);
             Ok(Exported {
@@ -54,6 +62,7 @@ impl ClientCommand for Export {
                 headline: format!("exported {}", key_count(keys)),
                 warnings: Vec::new(),
                 supersedes: is_complete && keys > 0,
+                failure: (!is_complete).then_some(POSSIBLE_LOSS),
             })
         })
     }
@@ -93,6 +102,7 @@ impl Export {
                 document: json!(summary),
                 headline,
                 supersedes: summary.is_complete && summary.keys > 0,
+                failure: (!summary.is_complete && !options.salvage).then_some(INCOMPLETE),
                 warnings: summary.warnings,
             })
         })

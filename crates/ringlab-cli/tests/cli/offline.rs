@@ -8,9 +8,22 @@ use serde_json::{Value, json};
 use crate::directories::snapshot;
 use crate::support::{Contents, Server, files, siblings};
 
+/// Runs an export, which must fail exactly if it is incomplete and does not salvage.
+fn summary(server: &Server, args: &[&str]) -> Value {
+    let output = server.run(&[args, &["--json"]].concat(), b"");
+    let summary: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let is_accepted = summary["complete"] == true || args.contains(&"--salvage");
+    assert_eq!(
+        output.status.code(),
+        Some(i32::from(!is_accepted)),
+        "{output:?}"
+    );
+    summary
+}
+
 /// Returns the summary and the keys of an export.
 fn export(server: &Server, args: &[&str]) -> (Value, Contents) {
-    let summary = server.json(&[&["export", "backup"], args].concat());
+    let summary = summary(server, &[&["export", "backup"], args].concat());
     let backup = fs::read_to_string(server.path("backup")).unwrap();
     fs::remove_file(server.path("backup")).unwrap();
     (summary, parse(&backup))
@@ -63,7 +76,7 @@ fn it_matches_the_servers_export_and_changes_nothing() {
     server.shell("mv whole.ndjson whole");
     let whole = fs::read_to_string(server.path("whole")).unwrap();
     assert_eq!(records(&whole), records(&online));
-    let summary = server.json(&["export", "whole", "--data", one, one]);
+    let summary = summary(&server, &["export", "whole", "--data", one, one]);
     assert_eq!(summary["too_few_copies"], json!([[0.0, 1.0]]));
     assert_ne!(summary["no_copy"], json!([]));
     assert_eq!(summary["complete"], false);
@@ -207,15 +220,15 @@ fn an_incomplete_export_keeps_another_backup_of_the_same_length() {
     server.ok(&["settings", "w=2"]);
     server.stop();
     let export = ["export", "backup", "--data=ringlab-data/node-1"];
-    server.ok(&export);
-    server.ok(&export);
+    server.fails(&export, 1, "--salvage");
+    server.fails(&export, 1, "--salvage");
     assert!(!server.path("backup.aside").exists());
 
     let backup = fs::read_to_string(server.path("backup")).unwrap();
     let other = backup.replace("\"key\":\"key\"", "\"key\":\"old\"");
     assert_ne!(other, backup);
     fs::write(server.path("backup"), &other).unwrap();
-    server.ok(&export);
+    server.fails(&export, 1, "--salvage");
     assert_eq!(
         fs::read_to_string(server.path("backup.aside")).unwrap(),
         other

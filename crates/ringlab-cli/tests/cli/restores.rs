@@ -80,7 +80,8 @@ fn an_export_after_a_possible_loss_sets_the_previous_backup_aside() {
         server.ok(&["status"]).contains("accept-loss")
     });
     server.fill(0..1, "new");
-    server.fails(&["export", "backup"], 0, "backup.aside");
+    server.fails(&["export", "backup"], 1, "backup.aside");
+    assert!(server.path("backup").exists());
 }
 
 /// Checks that `ringlab restored` names `culprit`, says what to do and changes no file.

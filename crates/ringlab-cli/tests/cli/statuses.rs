@@ -6,6 +6,8 @@ use std::net::{Shutdown, TcpListener};
 use std::{fs, thread};
 
 use ringlab_core::kv::Code;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::supervision::Problem;
 use serde_json::json;
 
 use crate::support::{Server, binary};
@@ -89,6 +91,48 @@ fn a_write_whose_answer_is_cut_short_may_be_stored() {
         let error = workspace.shell(&format!("{line} --json 2>&1 || test $? = 1"));
         assert!(error.contains(r#""may_be_stored":true"#), "{error}");
     }
+}
+
+#[test]
+fn a_compaction_or_repair_that_leaves_a_node_out_exits_with_1() {
+    let mut server = Server::start(&[]);
+    let healthy = server.json(&["repair"]);
+    for (field, value, repair_status) in [
+        ("state", "down".to_owned(), 1),
+        ("problem", Problem::DiskFull.describe(NodeId(2)), 0),
+    ] {
+        let mut document = healthy.clone();
+        document["nodes"][1][field] = value.into();
+        server.url = answering(200, &document.to_string());
+        server.fails(&["compact"], 1, "could not compact node 2");
+        server.ok(&["compact", "--node=1"]);
+        assert_eq!(status(&server, "repair"), Some(repair_status));
+    }
+    // Such a node needs its compaction most.
+    let mut document = healthy;
+    document["nodes"][1]["low_on_space"] = true.into();
+    document["nodes"][1]["problem"] = Problem::LowOnSpace.describe(NodeId(2)).into();
+    server.url = answering(200, &document.to_string());
+    server.ok(&["compact"]);
+    // This answer is no health report, so the status would lack its problems.
+    assert_eq!(status(&server, "status"), Some(1));
+}
+
+#[test]
+#[ignore = "nightly: slow"]
+fn a_removal_that_leaves_hints_behind_exits_with_1() {
+    let mut server = Server::start(&["--nodes=4"]);
+    // One document serves as the plan and as the status.
+    let mut document = server.json(&["status"]);
+    let plan = server.json(&["node", "remove", "4"]);
+    document
+        .as_object_mut()
+        .unwrap()
+        .extend(plan.as_object().unwrap().clone());
+    document["nodes"][0]["address"] = "127.0.0.1:1".into();
+    document["departing"] = json!([4]);
+    server.url = answering(200, &document.to_string());
+    server.fails(&["node", "remove", "4"], 1, "hints are left on node 4");
 }
 
 #[test]
