@@ -84,12 +84,16 @@ fn read_operations(mut input: impl BufRead) -> impl Iterator<Item = Result<Opera
             return Ok(None);
         }
         number += 1;
+        // Some editors start a file with a byte order mark, and such files may have been joined.
+        let text = line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&line);
         let problem = if line.len() > LINE_BYTES_MAX {
             format!("it exceeds {LINE_BYTES_MAX} bytes")
-        } else if line.trim_ascii().is_empty() {
+        } else if text.trim_ascii().is_empty() {
             continue;
+        } else if matches!(text, [0xff, 0xfe, ..] | [0xfe, 0xff, ..]) {
+            "it is in UTF-16, and must be saved as UTF-8".to_owned()
         } else {
-            match serde_json::from_slice(line.trim_ascii_end()) {
+            match serde_json::from_slice(text.trim_ascii_end()) {
                 Ok(operation) => return Ok(Some(operation)),
                 // The parser sees one line at a time, so its own line number would mislead.
                 Err(error) => error.to_string().replace(" at line 1 column", " at column"),

@@ -241,6 +241,16 @@ fn a_batch_prints_a_result_for_each_line() {
 }
 
 #[test]
+fn a_batch_may_start_with_a_byte_order_mark() {
+    let server = Server::start(&["--nodes=1"]);
+    let marked = "\u{feff}{\"op\":\"put\",\"key\":\"a\",\"value\":\"dGVh\"}\r\n";
+    assert!(server.run(&["batch"], marked.as_bytes()).status.success());
+    assert_eq!(server.ok(&["get", "a"]), "tea");
+    let utf16 = Vec::from_iter(marked.encode_utf16().flat_map(u16::to_le_bytes));
+    assert!(String::from_utf8_lossy(&server.run(&["batch"], &utf16).stderr).contains("UTF-16"));
+}
+
+#[test]
 #[ignore = "nightly: large input"]
 fn a_batch_may_exceed_the_limits_of_one_request() {
     let server = Server::start(&["--nodes=1"]);
