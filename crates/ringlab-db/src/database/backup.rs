@@ -138,7 +138,7 @@ impl Database {
 fn without_prefix_advice(mut error: ApiError) -> ApiError {
     error.message = error
         .message
-        .replace("or choose a prefix that excludes it", "or delete it");
+        .replace("choose a prefix that excludes it", "move or delete it");
     error
 }
 

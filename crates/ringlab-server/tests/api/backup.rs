@@ -1,5 +1,11 @@
 //! Export and import.
 
+use std::io;
+
+use ringlab_server::Database;
+use ringlab_testkit::Node;
+use tokio::runtime::Runtime;
+
 use crate::harness::TestServer;
 
 #[test]
@@ -26,4 +32,23 @@ fn a_backup_restores_siblings_and_content_types_in_another_cluster() {
     assert_eq!(siblings(&target), siblings(&source));
     let copy = target.call("GET /v1/admin/export").text();
     assert!(copy.lines().skip(1).eq(backup.lines().skip(1)));
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn a_database_on_valkey_advises_no_prefix() {
+    let node = Node::start(&[]);
+    Runtime::new().unwrap().block_on(async {
+        let db = Database::connect(node.url()).await.unwrap();
+        for (command, key) in [("RPUSH", "queue"), ("SET", "")] {
+            node.run((command, key, "job"));
+            let message = db.export(io::sink()).await.unwrap_err().to_string();
+            assert!(
+                message.contains("move or delete it") && !message.contains("prefix"),
+                "{message}"
+            );
+            node.run(("DEL", key));
+            assert_eq!(db.export(io::sink()).await.unwrap(), 0);
+        }
+    });
 }
