@@ -54,8 +54,17 @@ fn imports_a_version_1_backup() {
 
 #[test]
 fn imports_a_backup_with_deadlines() {
+    assert_imports_deadlines("tests/fixtures/expiry/export.jsonl");
+}
+
+#[test]
+fn imports_a_backup_with_checksums() {
+    assert_imports_deadlines("tests/fixtures/checksums/export.jsonl");
+}
+
+fn assert_imports_deadlines(path: &str) {
     let server = TestServer::new(1);
-    let backup = std::fs::read("tests/fixtures/expiry/export.jsonl").unwrap();
+    let backup = std::fs::read(path).unwrap();
     server
         .send("POST /v1/admin/import", &[], backup)
         .assert(200);
