@@ -391,6 +391,16 @@ function copies(create, filled, fails) {
       assert.deepEqual(db.import(saved, { missingOnly: true }), { keys: 1, kept: 9 });
     }
   });
+
+  check('store: neither an altered record nor an expired one changes a key', async () => {
+    const db = create();
+    db.put('balance', '1000');
+    const altered = db.export().replace(btoa('1000'), btoa('1008'));
+    fails(() => db.import(altered), 'bad_request', /line 2: .* checksum/);
+    await assert.rejects(db.connect().import(altered), { code: 'bad_request', message: /checksum/ });
+    const expired = JSON.stringify({ key: 'balance', siblings: [{ value: '', expires_at_ms: 1 }] });
+    assert.deepEqual([db.import(expired), db.get('balance').text()], [{ keys: 1, expired: 1 }, '1000']);
+  });
 }
 
 function errors(create, fails) {
