@@ -169,6 +169,12 @@ fn open<D: Disk>(
     if !damaged.is_empty() {
         on_corruption(damaged, &mut disk)?;
     }
+    if found.is_new {
+        for name in disk.list()?.iter().filter(|name| is_segment(name)) {
+            // It is empty, or the store would not count as new.
+            disk.delete(name)?;
+        }
+    }
     // A marked file is renamed instead of deleted when it becomes obsolete.
     for corruption in damaged {
         quarantine::mark(&mut disk, &corruption.file)?;
@@ -189,6 +195,11 @@ fn open<D: Disk>(
         },
         _ => found.manifest.log_format,
     };
+    let mut log = Log::deferred(log_format, found.next_log(), 0);
+    if found.is_new && safeguards.is_some() {
+        // After a crash, a manifest without any segment would look as if the log had been lost.
+        log.create_file(&mut disk)?;
+    }
     // On a full disk, the engine can continue the old log instead of flushing it. That requires a
     // manifest, and a log that the next start can replay without finding the same corruption again.
     let may_keep_log = safeguards.is_some() && damaged.is_empty() && !found.is_new;
@@ -211,7 +222,6 @@ fn open<D: Disk>(
     let mut replayed = None;
     let engine = match flushed {
         Ok((manifest, tables)) => {
-            let mut log = Log::deferred(log_format, manifest.first_log, 0);
             if safeguards.is_some() {
                 // A crash must not leave the disk without a segment, which would look like a loss.
                 ignore_full(log.create_file(&mut disk))?;
@@ -269,14 +279,20 @@ struct Contents {
 
 impl Contents {
     fn read(disk: &impl Disk, safeguards: Option<Safeguards>) -> Result<Self, LsmError> {
-        let names = disk.list()?;
+        let mut names = disk.list()?;
+        let is_new = !names.iter().any(|name| name == MANIFEST);
+        if is_new {
+            // A crash may have come between the creation of the first segment and the manifest.
+            let first = [WAL, WAL_V1].map(|format| format.file_name(1));
+            names.retain(|name| !first.contains(name) || disk.length(name) != Ok(0));
+        }
         let manifest = read_manifest(disk, &names)?;
         let mut recovery = Recovery::default();
         let highest = names.iter().filter_map(|name| sstable::number_of(name));
         // An unfinished job may have left a table with a number that the manifest has not counted.
         let next_table = highest.max().map_or(0, |highest| highest + 1);
         let mut found = Self {
-            is_new: !names.iter().any(|name| name == MANIFEST),
+            is_new,
             tables: open_tables(disk, &manifest, safeguards, &mut recovery)?,
             next_table: next_table.max(manifest.next_table),
             logs: live_segments(&names, &manifest, &mut recovery),

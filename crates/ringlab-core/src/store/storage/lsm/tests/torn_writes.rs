@@ -77,6 +77,17 @@ fn synced_writes_survive_torn_tail() {
 }
 
 #[test]
+fn only_an_empty_first_segment_may_lack_a_manifest() {
+    let unused = Lsm::open(MemoryDisk::default(), LOG_ONLY)
+        .unwrap()
+        .into_disk();
+    for (mut disk, opens) in [(unused, true), (log().0, false)] {
+        disk.delete("manifest").unwrap();
+        assert_eq!(Lsm::open(disk, LOG_ONLY).is_ok(), opens);
+    }
+}
+
+#[test]
 fn reports_torn_offset() {
     let (mut disk, name, _, _) = log();
     let file = disk.file_mut(&name).unwrap();
