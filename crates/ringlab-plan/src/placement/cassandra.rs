@@ -39,13 +39,15 @@ pub struct CassandraNode {
 ///
 /// ```
 /// # use ringlab_plan as ringlab;
-/// use ringlab::placement::{Cassandra, CassandraStrategy, Placement, import::cassandra_ring};
-/// let nodes = cassandra_ring(
-///     "Datacenter: dc1
-///      10.0.0.1  r1  Up  Normal  1 KiB  ?  -42
-///      Datacenter: dc2
-///      10.0.0.2  r1  Up  Normal  1 KiB  ?  42",
-/// )?;
+/// use ringlab::placement::{Cassandra, CassandraNode, CassandraStrategy, Placement};
+///
+/// let node = |name, datacenter: &str, token| CassandraNode {
+///     name,
+///     datacenter: datacenter.into(),
+///     rack: "r1".into(),
+///     tokens: vec![token],
+/// };
+/// let nodes = [node("a".parse()?, "dc1", -42), node("b".parse()?, "dc2", 42)];
 /// let only_dc2 = [("dc2".to_owned(), 1)].into_iter().collect();
 /// let cluster = Cassandra::new(&nodes, &CassandraStrategy::NetworkTopology(only_dc2))?;
 /// // The first token clockwise is dc1's.

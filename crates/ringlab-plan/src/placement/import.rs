@@ -3,8 +3,7 @@
 //!
 //! A setting whose placement cannot be reproduced exactly is rejected, never approximated.
 //!
-//! [`Topology::parse`](super::Topology::parse) accepts every supported setting. The functions here
-//! use the same parsers, but accept only what their result types can express.
+//! [`Topology::parse`](super::Topology::parse) runs them.
 
 mod cassandra;
 mod cassandra_ranges;
@@ -27,64 +26,18 @@ mod node_list;
 #[cfg(test)]
 mod tests;
 
-pub use self::cassandra::cassandra_ring;
-pub use self::cassandra_ranges::cassandra_ranges;
 pub(crate) use self::config::{Balancing, NamedConfig};
 pub(crate) use self::embedded::embedded;
-pub use self::format::Format;
-pub use self::haproxy::haproxy_backends;
-pub use self::nginx::nginx_upstreams;
+use self::format::Format;
 pub(crate) use self::node_list::NodeList;
 pub(crate) use self::redis::SlotMap;
-pub use self::redis::{redis_groups, redis_nodes};
 pub use self::source::Source;
 pub(crate) use self::text::decode;
-pub use self::twemproxy::twemproxy_pools;
 
-use std::collections::BTreeMap;
-
-use super::error::PlacementError;
-use super::nodes::WeightedNode;
-use super::system::ketama::DEFAULT_PORT;
-use super::system::{Compatible, System};
 use super::topology::KafkaCluster;
 
 /// Maximum input size in bytes.
 pub const IMPORT_BYTES_MAX: usize = 16 << 20;
-
-/// The named pools in a configuration; never empty. Each has its own result, so an unsupported pool
-/// does not prevent importing the others. See [`nginx_upstreams`].
-pub type Pools = Vec<(String, Result<Pool, ImportError>)>;
-
-/// A group of servers that share keys: a twemproxy pool, nginx upstream or HAProxy backend.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pool {
-    /// The system whose algorithm places the keys.
-    pub system: System,
-    /// The servers in configuration order.
-    pub nodes: Vec<WeightedNode>,
-}
-
-impl Pool {
-    /// Builds the pool's placement. A twemproxy pool's names are hashed as they are, because the
-    /// importer has already removed the default port from those that are addresses.
-    ///
-    /// # Errors
-    ///
-    /// See [`Placement::add`](super::Placement::add).
-    pub fn place(self) -> Result<Compatible, PlacementError> {
-        let mut aliases = BTreeMap::new();
-        if matches!(self.system, System::Twemproxy | System::TwemproxyMd5) {
-            for WeightedNode { name, .. } in &self.nodes {
-                // The table strips the default port once, so a second one protects the first.
-                if name.as_str().ends_with(DEFAULT_PORT) {
-                    aliases.insert(name.clone(), format!("{name}{DEFAULT_PORT}").parse()?);
-                }
-            }
-        }
-        Compatible::with_aliases(self.system, self.nodes, aliases)
-    }
-}
 
 /// The contents of a file.
 pub(crate) enum Imported {
@@ -146,12 +99,6 @@ struct Position {
 impl Position {
     /// The start of the input, also used for errors about the input as a whole.
     const START: Self = Self { line: 1, column: 1 };
-}
-
-/// Enforces the size limit and strips any byte order mark, prompts and warnings.
-fn check_input(text: &str) -> Result<String, ImportError> {
-    check_size(text.len())?;
-    Ok(text::without_terminal_noise(strip_bom(text)))
 }
 
 fn check_size(bytes: usize) -> Result<(), ImportError> {

@@ -1,10 +1,6 @@
 //! An adapter that turns an immutable [`Table`] into a [`Placement`] by rebuilding it on every
 //! change.
 
-use std::collections::BTreeMap;
-
-use ringlab_core::ring::NodeName;
-
 use super::Placement;
 use super::error::PlacementError;
 use super::nodes::{Nodes, WeightedNode};
@@ -78,8 +74,6 @@ pub trait Table: Clone + Send + Sync + 'static {
 pub struct Rebuilt<T: Table> {
     settings: T::Settings,
     nodes: Nodes,
-    /// Maps a node's name to the name passed to [`Table::build`], where the two differ.
-    aliases: BTreeMap<NodeName, NodeName>,
     table: T,
 }
 
@@ -93,39 +87,13 @@ impl<T: Table> Rebuilt<T> {
         settings: T::Settings,
         nodes: impl IntoIterator<Item = WeightedNode>,
     ) -> Result<Self, PlacementError> {
-        Self::with_aliases(settings, nodes, BTreeMap::new())
-    }
-
-    pub(super) fn with_aliases(
-        settings: T::Settings,
-        nodes: impl IntoIterator<Item = WeightedNode>,
-        aliases: BTreeMap<NodeName, NodeName>,
-    ) -> Result<Self, PlacementError> {
         let nodes = Nodes::new(nodes)?;
-        let table = Self::build(&settings, &nodes, &aliases)?;
+        let table = T::build(&settings, nodes.as_slice())?;
         Ok(Self {
             settings,
             nodes,
-            aliases,
             table,
         })
-    }
-
-    fn build(
-        settings: &T::Settings,
-        nodes: &Nodes,
-        aliases: &BTreeMap<NodeName, NodeName>,
-    ) -> Result<T, PlacementError> {
-        if aliases.is_empty() {
-            return T::build(settings, nodes.as_slice());
-        }
-        let mut nodes = nodes.as_slice().to_vec();
-        for node in &mut nodes {
-            if let Some(alias) = aliases.get(&node.name) {
-                node.name = alias.clone();
-            }
-        }
-        T::build(settings, &nodes)
     }
 
     pub(super) const fn table(&self) -> &T {
@@ -134,7 +102,7 @@ impl<T: Table> Rebuilt<T> {
 
     /// Replaces the nodes and the table. Changes nothing on error.
     fn rebuild(&mut self, nodes: Nodes) -> Result<(), PlacementError> {
-        self.table = Self::build(&self.settings, &nodes, &self.aliases)?;
+        self.table = T::build(&self.settings, nodes.as_slice())?;
         self.nodes = nodes;
         Ok(())
     }

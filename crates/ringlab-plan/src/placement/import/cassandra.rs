@@ -5,36 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::text::check_not_elided;
 use super::words::{Names, Word, lines};
-use super::{ImportError, Position, check_input};
-use crate::placement::cassandra::{CassandraNode, CassandraStrategy};
+use super::{ImportError, Position};
+use crate::placement::cassandra::CassandraStrategy;
 use crate::placement::topology::Node;
 
 /// Values of the Status column. `?` means that the queried node does not know.
 const STATUSES: [&str; 3] = ["Up", "Down", "?"];
-
-/// Parses `nodetool ring` output into nodes, in order of first appearance. Joining nodes are
-/// omitted because they do not serve reads yet.
-///
-/// ```
-/// # use ringlab_plan as ringlab;
-/// use ringlab::placement::{Cassandra, CassandraStrategy, Placement, import};
-///
-/// let text = "Datacenter: dc1\n\
-///             10.0.0.1  r1  Up  Normal  1 KiB  ?  -42\n\
-///             10.0.0.2  r1  Up  Normal  1 KiB  ?  42\n";
-/// let nodes = import::cassandra_ring(text)?;
-/// let cluster = Cassandra::new(&nodes, &CassandraStrategy::Simple(2))?;
-/// assert_eq!(cluster.nodes().len(), 2);
-/// # Ok::<(), Box<dyn std::error::Error>>(())
-/// ```
-///
-/// # Errors
-///
-/// Fails if the text is malformed or truncated, two nodes share a token, or a node appears in two
-/// datacenters or racks.
-pub fn cassandra_ring(text: &str) -> Result<Vec<CassandraNode>, ImportError> {
-    read(&check_input(text)?)?.murmur3_nodes()
-}
 
 pub(crate) struct TokenRing {
     pub(crate) nodes: Vec<Node>,
@@ -43,30 +19,8 @@ pub(crate) struct TokenRing {
     pub(crate) warnings: Vec<String>,
 }
 
-impl TokenRing {
-    pub(super) fn murmur3_nodes(&self) -> Result<Vec<CassandraNode>, ImportError> {
-        let convert = |node: &Node| {
-            Some(CassandraNode {
-                name: node.name.parse().ok()?,
-                datacenter: node.datacenter.clone().unwrap_or_default(),
-                rack: node.zone.clone().unwrap_or_default(),
-                tokens: node
-                    .tokens
-                    .iter()
-                    .map(|&token| token.try_into().ok())
-                    .collect::<Option<_>>()?,
-            })
-        };
-        let nodes: Option<_> = self.nodes.iter().map(convert).collect();
-        nodes.ok_or_else(|| {
-            ImportError::new(
-                Position::START,
-                "the tokens exceed 64 bits: use Topology::parse for RandomPartitioner",
-            )
-        })
-    }
-}
-
+/// Parses the nodes, in order of first appearance. Joining nodes are omitted, because they do not
+/// serve reads yet.
 pub(super) fn read(text: &str) -> Result<TokenRing, ImportError> {
     let mut parser = RingParser::default();
     for mut words in lines(text).filter(|words| !words.is_empty()) {

@@ -3,41 +3,10 @@
 
 use super::cassandra::{NodeCollector, TokenRing, join};
 use super::words::{Word, lines};
-use super::{ImportError, Position, check_input};
-use crate::placement::cassandra::{CassandraNode, CassandraStrategy};
+use super::{ImportError, Position};
+use crate::placement::cassandra::CassandraStrategy;
 
-/// Parses `nodetool describering` output into nodes, in order of first appearance, and explicit
-/// replica lists. The end token of each range is attributed to its first replica.
-///
-/// ```
-/// # use ringlab_plan as ringlab;
-/// use ringlab::placement::{Cassandra, Placement, import};
-///
-/// let one = "EndpointDetails(host:10.0.0.1, datacenter:dc1, rack:r1)";
-/// let two = "EndpointDetails(host:10.0.0.2, datacenter:dc1, rack:r1)";
-/// let text = format!(
-///     "TokenRange(start_token:42, end_token:-42, endpoint_details:[{one}, {two}])\n\
-///      TokenRange(start_token:-42, end_token:42, endpoint_details:[{two}, {one}])\n"
-/// );
-/// let (nodes, copies) = import::cassandra_ranges(&text)?;
-/// let cluster = Cassandra::new(&nodes, &copies)?;
-/// assert_eq!(cluster.first(b"user:42", &mut [0; 3]), 2);
-/// # Ok::<(), Box<dyn std::error::Error>>(())
-/// ```
-///
-/// # Errors
-///
-/// Fails if a range is malformed, has no replica, or does not start where another ends.
-pub fn cassandra_ranges(
-    text: &str,
-) -> Result<(Vec<CassandraNode>, CassandraStrategy), ImportError> {
-    let ring = read(&check_input(text)?)?;
-    Ok((
-        ring.murmur3_nodes()?,
-        ring.listed.expect("ranges list their replicas"),
-    ))
-}
-
+/// Parses the nodes and their replica lists. The end token of a range belongs to its first replica.
 pub(super) fn read(text: &str) -> Result<TokenRing, ImportError> {
     let mut collector = NodeCollector::default();
     let mut ranges = Vec::new();

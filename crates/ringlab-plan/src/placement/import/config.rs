@@ -1,8 +1,7 @@
-//! What the parsers of pools produce, and its conversion to the narrower [`Pool`].
+//! What the parsers of pools produce.
 
 use super::words::Word;
-use super::{ImportError, Pool, Pools, Position};
-use crate::placement::WeightedNode;
+use super::{ImportError, Position};
 pub(super) use crate::placement::topology::settings::Settings;
 use crate::placement::topology::{Hashed, Node};
 
@@ -56,53 +55,4 @@ impl NamedConfig {
         }
         Ok(config)
     }
-
-    fn into_pool(self) -> Result<Pool, ImportError> {
-        let message = "this importer does not support the pool's settings: use Topology::parse";
-        self.config?
-            .pool()
-            .ok_or_else(|| ImportError::new(self.position, message))
-    }
-}
-
-impl Config {
-    /// Returns the equivalent pool, in which servers that are out of service have weight 0.
-    fn pool(&self) -> Option<Pool> {
-        let Settings::Proxy(proxy) = &self.settings else {
-            return None;
-        };
-        let needs_backups = !self.nodes.iter().any(Node::is_serving);
-        let convert = |node: &Node| {
-            if needs_backups && node.is_standing_by() {
-                return None;
-            }
-            let weight = if node.is_serving() {
-                node.weight as u32
-            } else {
-                0
-            };
-            Some(WeightedNode {
-                weight,
-                ..node.rounded().ok()?
-            })
-        };
-        Some(Pool {
-            system: proxy.system()?,
-            nodes: self.nodes.iter().map(convert).collect::<Option<_>>()?,
-        })
-    }
-}
-
-/// Converts the pools that hash consistently. If there are none, explains why the first does not.
-pub(super) fn consistent_pools(mut configs: Vec<NamedConfig>) -> Result<Pools, ImportError> {
-    configs.sort_by_key(|config| config.balancing);
-    let mut pools = Vec::new();
-    for config in configs {
-        if config.balancing == Balancing::Consistent {
-            pools.push((config.name.clone(), config.into_pool()));
-        } else if pools.is_empty() {
-            config.into_pool()?;
-        }
-    }
-    Ok(pools)
 }

@@ -5,48 +5,26 @@ use super::text::without_terminal_noise;
 
 /// A supported input format. See [`Self::detect`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Format {
-    /// twemproxy YAML, parsed by [`twemproxy_pools`](super::twemproxy_pools).
+pub(super) enum Format {
+    /// twemproxy YAML.
     Twemproxy,
-    /// nginx configuration, parsed by [`nginx_upstreams`](super::nginx_upstreams).
+    /// nginx configuration.
     Nginx,
-    /// HAProxy configuration, parsed by [`haproxy_backends`](super::haproxy_backends).
+    /// HAProxy configuration.
     Haproxy,
-    /// `CLUSTER NODES` output, parsed by [`redis_nodes`](super::redis_nodes).
+    /// `CLUSTER NODES` output.
     RedisNodes,
-    /// `CLUSTER SHARDS` output, parsed by [`redis_groups`](super::redis_groups).
+    /// `CLUSTER SHARDS` output.
     RedisGroups,
-    /// `nodetool ring` output, parsed by [`cassandra_ring`](super::cassandra_ring).
+    /// `nodetool ring` output.
     Cassandra,
-    /// `nodetool describering` output, parsed by [`cassandra_ranges`](super::cassandra_ranges).
+    /// `nodetool describering` output.
     CassandraRanges,
 }
 
 impl Format {
-    /// All supported formats.
-    pub const ALL: [Self; 7] = [
-        Self::Twemproxy,
-        Self::Nginx,
-        Self::Haproxy,
-        Self::RedisNodes,
-        Self::RedisGroups,
-        Self::Cassandra,
-        Self::CassandraRanges,
-    ];
-
     /// Guesses the format of `text` without validating it. Returns `None` if no format matches.
-    /// O(length).
-    ///
-    /// ```
-    /// # use ringlab_plan as ringlab;
-    /// use ringlab::placement::import::Format;
-    ///
-    /// let text = "upstream cache {\n  hash $uri consistent;\n  server a:80;\n}\n";
-    /// assert_eq!(Format::detect(text), Some(Format::Nginx));
-    /// assert_eq!(Format::detect("what is this"), None);
-    /// ```
-    #[must_use]
-    pub fn detect(text: &str) -> Option<Self> {
+    pub(super) fn detect(text: &str) -> Option<Self> {
         without_terminal_noise(strip_bom(text))
             .lines()
             .find_map(Self::detect_line)

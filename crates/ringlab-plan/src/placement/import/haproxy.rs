@@ -11,9 +11,9 @@ use std::collections::BTreeMap;
 
 use self::rewrites::Rewrites;
 use self::section::{Section, Settings};
-use super::config::{NamedConfig, consistent_pools};
+use super::config::NamedConfig;
 use super::words::{Word, whole_lines};
-use super::{ImportError, Pools, Position, check_input};
+use super::{ImportError, Position};
 
 /// The most servers in a file. Templates would otherwise let a short text fill the memory.
 const SERVERS_MAX: usize = 200_000;
@@ -41,39 +41,8 @@ const SECTIONS: [&str; 19] = [
     "userlist",
 ];
 
-/// Parses the sections that use consistent hashing, directly or through inherited `defaults`. Other
-/// sections are ignored.
-///
-/// `mode` defaults to `tcp`. If no `defaults` section precedes a backend, the input may be an
-/// excerpt, so `http` is assumed.
-///
-/// Callers must look up the same bytes that HAProxy hashes. For `balance uri` without `whole`, that
-/// means cutting the URI at its first `?`.
-///
-/// ```
-/// # use ringlab_plan as ringlab;
-/// use ringlab::placement::{Placement, import};
-///
-/// let text = "backend cache\n  balance uri\n  hash-type consistent\n  server a 10.0.0.1:80 weight 2\n";
-/// for (name, pool) in import::haproxy_backends(text)? {
-///     let haproxy = pool?.place()?;
-///     assert_eq!((name.as_str(), haproxy.nodes()[0].weight), ("cache", 2));
-/// }
-/// # Ok::<(), Box<dyn std::error::Error>>(())
-/// ```
-///
-/// # Errors
-///
-/// Fails if a section inherits from unknown `defaults`, or none uses consistent hashing.
-///
-/// An individual pool fails on a malformed line, a duplicate server name or id, or an unsupported
-/// setting: balancing by client address or partial key (`depth`, `len`, `use_domain_only`), other
-/// hash functions, `hash-balance-factor`, converters and `use-server`. `backup` and `disabled`
-/// servers get weight 0.
-pub fn haproxy_backends(text: &str) -> Result<Pools, ImportError> {
-    consistent_pools(read(&check_input(text)?)?)
-}
-
+/// Parses the backends. `mode` defaults to `tcp`. If no `defaults` section precedes a backend, the
+/// input may be an excerpt, so `http` is assumed.
 pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
     let mut sections = Sections::default();
     // One error for each enclosing `.if` block.

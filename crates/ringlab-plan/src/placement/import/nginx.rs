@@ -5,10 +5,10 @@ mod tokens;
 
 use std::collections::BTreeMap;
 
-use super::config::{Balancing, Config, NamedConfig, Settings, consistent_pools};
+use super::config::{Balancing, Config, NamedConfig, Settings};
 use super::text::check_not_elided;
 use super::words::{Names, Word};
-use super::{ImportError, Pools, Position, check_input};
+use super::{ImportError, Position};
 use crate::placement::topology::router::{KeyPart, Nginx, NginxMethod, Proxy};
 use crate::placement::topology::{Hashed, Node, Role};
 
@@ -22,28 +22,6 @@ const METHODS: [&str; 8] = [
     "consistent_hash",
     "balancer_by_lua_block",
 ];
-
-/// Parses the upstreams that have a `hash ... consistent` directive. Others are ignored.
-///
-/// ```
-/// # use ringlab_plan as ringlab;
-/// use ringlab::placement::{Placement, import};
-///
-/// let text = "upstream cache {\n hash $request_uri consistent;\n server 10.0.0.1:80 weight=2;\n}";
-/// for (name, pool) in import::nginx_upstreams(text)? {
-///     let nginx = pool?.place()?;
-///     assert_eq!((name.as_str(), nginx.nodes()[0].weight), ("cache", 2));
-/// }
-/// # Ok::<(), Box<dyn std::error::Error>>(())
-/// ```
-///
-/// # Errors
-///
-/// Fails if the input is malformed or no upstream uses consistent hashing. An individual pool fails
-/// if nginx would reject it or its servers are not listed. `backup` and `down` servers get weight 0.
-pub fn nginx_upstreams(text: &str) -> Result<Pools, ImportError> {
-    consistent_pools(read(&check_input(text)?)?)
-}
 
 pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
     let words = tokens::tokenize(text)?;

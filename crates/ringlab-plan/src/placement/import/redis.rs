@@ -10,13 +10,10 @@ mod values;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-pub use self::nodes::redis_nodes;
-pub use self::shards::redis_groups;
-
 use super::text::check_not_elided;
 use super::words::{Names, Word, lines, whole_lines};
-use super::{Format, ImportError, Position, check_input};
-use crate::placement::redis::{REDIS_SLOTS, RedisGroup};
+use super::{Format, ImportError, Position};
+use crate::placement::redis::REDIS_SLOTS;
 use crate::placement::topology::{Node, Role};
 
 /// A master, its replicas and its slots.
@@ -205,21 +202,6 @@ fn assemble(entries: &[Entry<'_>]) -> Result<SlotMap, ImportError> {
         warnings,
         unassigned: None,
     })
-}
-
-/// Returns the shards that own slots.
-fn groups(entries: &[Entry<'_>]) -> Result<Vec<RedisGroup>, ImportError> {
-    let shards = assemble(entries)?
-        .shards
-        .into_iter()
-        .filter(|shard| !shard.slots.is_empty());
-    let name = |node: &Node| node.name.parse().expect("admitted names are valid");
-    Ok(shards
-        .map(|Shard { nodes, slots }| RedisGroup {
-            nodes: nodes.iter().map(name).collect(),
-            slots,
-        })
-        .collect())
 }
 
 fn is_node_id(text: &str) -> bool {

@@ -3,13 +3,12 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use std::fmt;
-
 use proptest::prelude::*;
 use ringlab_core::property::holds;
 
 use super::*;
-use crate::placement::{Cassandra, CassandraStrategy, Placement, RedisCluster};
+use crate::placement::topology::{ParseOptions, Topology, TopologyError};
+use crate::placement::{Compatible, Placement, System, WeightedNode};
 
 macro_rules! fixture {
     ($name:literal) => {
@@ -25,13 +24,44 @@ mod cassandra;
 mod haproxy;
 mod redis;
 
-fn error_message<T: fmt::Debug>(result: Result<T, ImportError>) -> String {
-    result.unwrap_err().to_string()
+fn error_message<T>(result: Result<T, TopologyError>) -> String {
+    result.err().expect("the input is refused").to_string()
 }
 
-/// Returns the first pool or the error that prevented importing it.
-fn first_pool(pools: Result<Pools, ImportError>) -> Result<Pool, ImportError> {
-    pools?.remove(0).1
+/// Parses an excerpt, which may leave slots unassigned and omit the replication factor.
+fn parse(system: Source, text: &str) -> Result<Topology, TopologyError> {
+    let contents = Topology::inspect(text.as_bytes(), Some(system))?;
+    let options = ParseOptions {
+        system: Some(system),
+        replicas: contents.needs_replicas.then_some(1),
+        allow_unassigned_slots: true,
+        ..ParseOptions::default()
+    };
+    Topology::parse(text.as_bytes(), &options)
+}
+
+fn parse_pool(text: &str, name: &str) -> Topology {
+    let options = ParseOptions {
+        pool: Some(name.into()),
+        ..ParseOptions::default()
+    };
+    Topology::parse(text.as_bytes(), &options).unwrap()
+}
+
+/// Returns the names of the pools that can be imported.
+fn usable_pools(text: &str) -> Vec<String> {
+    let pools = Topology::inspect(text.as_bytes(), None).unwrap().pools;
+    let usable = pools.into_iter().filter(|(_, error)| error.is_none());
+    usable.map(|(name, _)| name).collect()
+}
+
+/// Returns the algorithm, and each node with its weight.
+fn summary(topology: &Topology) -> String {
+    let nodes = topology.nodes().iter();
+    let nodes: Vec<_> = nodes
+        .map(|node| format!("{} {}", node.name, node.weight))
+        .collect();
+    format!("{}: {}", topology.name(), nodes.join(", "))
 }
 
 #[test]
@@ -90,33 +120,22 @@ beta:
    - 10.0.0.1:6379:2 amber
    - /tmp/birch.sock:1
 ";
-    let summarize = |(name, pool): (String, Result<Pool, ImportError>)| {
-        let Pool { system, nodes } = pool.unwrap();
-        let node = |node: &WeightedNode| format!("{} {}", node.name, node.weight);
-        let nodes: Vec<String> = nodes.iter().map(node).collect();
-        (name, system, nodes.join(", "))
-    };
-    let pools: Vec<_> = twemproxy_pools(text)
-        .unwrap()
-        .into_iter()
-        .map(summarize)
-        .collect();
-    let pool = |name: &str, system, nodes: &str| (name.to_owned(), system, nodes.to_owned());
     assert_eq!(
-        pools,
-        [
-            pool("alpha", System::TwemproxyMd5, "10.0.0.1 1, 10.0.0.2:6379 3"),
-            pool("beta", System::Twemproxy, "amber 2, /tmp/birch.sock: 1"),
-        ]
+        summary(&parse_pool(text, "alpha")),
+        "twemproxy-md5: 10.0.0.1 1, 10.0.0.2:6379 3"
+    );
+    assert_eq!(
+        summary(&parse_pool(text, "beta")),
+        "twemproxy: amber 2, /tmp/birch.sock: 1"
     );
 }
 
 #[test]
 fn twemproxy_rejects_invalid_input() {
     let pool =
-        |settings: &str| error_message(first_pool(twemproxy_pools(&format!("alpha:\n{settings}"))));
+        |settings: &str| error_message(parse(Source::Twemproxy, &format!("alpha:\n{settings}")));
     assert_eq!(
-        error_message(twemproxy_pools("")),
+        error_message(parse(Source::Twemproxy, "")),
         "line 1, column 1: the input is empty: expected a mapping of pools"
     );
     assert_eq!(
@@ -145,12 +164,9 @@ fn twemproxy_rejects_invalid_input() {
         "line 4, column 6: a node named a:1 already exists"
     );
     assert_eq!(
-        error_message(twemproxy_pools("# none\n{}\n")),
+        error_message(parse(Source::Twemproxy, "# none\n{}\n")),
         "line 2, column 1: expected a pool"
     );
-    for setting in ["hash: crc32", "distribution: modula", "hash_tag: '{}'"] {
-        assert!(pool(&format!("  {setting}\n  servers: [a:1:1]")).ends_with("use Topology::parse"));
-    }
     let deep = "[".repeat(100);
     assert!(pool(&format!("  servers: {deep}")).contains("too deep"));
 }
@@ -160,7 +176,9 @@ fn twemproxy_rejects_invalid_input() {
 #[test]
 fn twemproxy_error_positions_refer_to_source() {
     let position = |text: &str| {
-        let error = first_pool(twemproxy_pools(text)).unwrap_err();
+        let Err(TopologyError::Text(error)) = parse(Source::Twemproxy, text) else {
+            panic!("{text:?} has no error with a position");
+        };
         (error.line, error.column)
     };
     assert_eq!(position("a:\r  hash: é\r  servers: 1\r"), (1, 12));
@@ -189,16 +207,16 @@ http {
     server { location / { proxy_pass http://cache; } }
 }
 ";
-    let pools = nginx_upstreams(text).unwrap();
-    assert_eq!(pools.len(), 1);
-    assert_eq!(pools[0].0, "cache");
-    let nodes = first_pool(Ok(pools)).unwrap().nodes;
-    let weights: Vec<u32> = nodes.iter().map(|node| node.weight).collect();
-    assert_eq!(weights, [5, 1]);
+    assert_eq!(usable_pools(text), ["cache"]);
+    assert_eq!(
+        summary(&parse_pool(text, "cache")),
+        "nginx: 10.0.0.1:8080 5, unix:/tmp/birch.sock 1"
+    );
     let upstream = |block: &str| {
-        error_message(first_pool(nginx_upstreams(&format!(
-            "upstream a {{\n hash $uri consistent;\n {block}"
-        ))))
+        error_message(parse(
+            Source::Nginx,
+            &format!("upstream a {{\n hash $uri consistent;\n {block}"),
+        ))
     };
     assert_eq!(
         upstream("server x:80 weight=many;\n}"),
@@ -221,7 +239,7 @@ http {
         "line 3, column 9: unterminated quote"
     );
     assert_eq!(
-        error_message(nginx_upstreams("upstream a { server x; }")),
+        error_message(parse(Source::Nginx, "upstream a { server x; }")),
         "line 1, column 10: upstream \"a\" uses round robin: only \"hash\" and \"ip_hash\" can be placed"
     );
 }
@@ -230,7 +248,7 @@ http {
 #[test]
 fn unsupported_pool_does_not_affect_others() {
     let nginx = "\
-upstream a { hash $uri consistent; server x:80 backup; }
+upstream a { hash $uri consistent; server x:80 weight=0; }
 upstream b { hash $uri consistent; server x:80; }
 ";
     let haproxy = "\
@@ -238,7 +256,7 @@ defaults
  mode http
  hash-type consistent
 backend a
- balance source
+ balance roundrobin
  server x x:80
 backend b
  balance uri
@@ -248,15 +266,8 @@ backend b
 a: { distribution: random, servers: [x:80:1] }
 b: { distribution: ketama, servers: [x:80:1] }
 ";
-    for pools in [
-        nginx_upstreams(nginx),
-        haproxy_backends(haproxy),
-        twemproxy_pools(twemproxy),
-    ] {
-        let pools = pools.unwrap();
-        let summarize = |(name, pool): &(String, Result<Pool, _>)| (name.clone(), pool.is_ok());
-        let outcomes: Vec<(String, bool)> = pools.iter().map(summarize).collect();
-        assert_eq!(outcomes, [("a".to_owned(), false), ("b".to_owned(), true)]);
+    for text in [nginx, haproxy, twemproxy] {
+        assert_eq!(usable_pools(text), ["b"], "{text}");
     }
 }
 
@@ -264,34 +275,46 @@ b: { distribution: ketama, servers: [x:80:1] }
 fn rejects_malformed_cluster_output() {
     let line = |rest: &str| format!("07c3 127.0.0.1:7001@17001 master - 0 0 1 connected {rest}\n");
     assert_eq!(
-        error_message(redis_nodes(&line("0-x"))),
+        error_message(parse(Source::Redis, &line("0-x"))),
         "line 1, column 54: expected a slot from 0 to 16383, found \"x\""
     );
     assert_eq!(
-        error_message(redis_nodes(&line("0-16384"))),
+        error_message(parse(Source::Redis, &line("0-16384"))),
         "line 1, column 54: expected a slot from 0 to 16383, found 16384"
     );
     assert_eq!(
-        error_message(redis_nodes(&line("5-4"))),
+        error_message(parse(Source::Redis, &line("5-4"))),
         "line 1, column 54: expected a slot of at least 5, found 4"
     );
     assert_eq!(
-        error_message(redis_nodes(&line("0-5 5"))),
+        error_message(parse(Source::Redis, &line("0-5 5"))),
         "line 1, column 56: slot 5 has two masters"
     );
     assert_eq!(
-        error_message(redis_nodes(&(line("0") + &line("1")))),
+        error_message(parse(Source::Redis, &(line("0") + &line("1")))),
         "line 2, column 6: a node named 127.0.0.1:7001 already exists"
     );
-    assert_eq!(redis_nodes(&(line("") + &line("1"))).unwrap().len(), 1);
     assert_eq!(
-        error_message(redis_nodes(&line(""))),
+        parse(Source::Redis, &(line("") + &line("1")))
+            .unwrap()
+            .nodes()
+            .len(),
+        1
+    );
+    assert_eq!(
+        error_message(parse(Source::Redis, &line(""))),
         "line 1, column 1: the input contains no master with slots"
     );
     assert!(
-        error_message(redis_nodes("\nhello\n")).starts_with("line 2, column 1: expected 8 fields")
+        error_message(parse(Source::Redis, "\nhello\n"))
+            .starts_with("line 2, column 1: expected 8 fields")
     );
-    let ring = |row: &str| error_message(cassandra_ring(&format!("Datacenter: dc1\n{row}\n")));
+    let ring = |row: &str| {
+        error_message(parse(
+            Source::Cassandra,
+            &format!("Datacenter: dc1\n{row}\n"),
+        ))
+    };
     assert_eq!(
         ring("10.0.0.1 r1 Up Normal 1 KiB ? x"),
         "line 2, column 31: expected an integer token, found \"x\""
@@ -301,7 +324,7 @@ fn rejects_malformed_cluster_output() {
         "line 2, column 13: expected Up, Down or ?, found \"Gone\""
     );
     assert_eq!(
-        error_message(cassandra_ring("10.0.0.1 r1 Up Normal 1 KiB ? 5")),
+        error_message(parse(Source::Cassandra, "10.0.0.1 r1 Up Normal 1 KiB ? 5")),
         "line 1, column 1: expected a \"Datacenter: name\" line before this node"
     );
     let up = |address: &str, rack: &str, token: i64| {
@@ -316,7 +339,7 @@ fn rejects_malformed_cluster_output() {
         "line 3, column 1: this node was already listed in datacenter dc1, rack r1"
     );
     let long = "x".repeat(IMPORT_BYTES_MAX + 1);
-    assert!(error_message(cassandra_ring(&long)).contains("the limit is 16777216"));
+    assert!(error_message(parse(Source::Cassandra, &long)).contains("the limit is 16777216"));
 }
 
 #[test]
@@ -342,28 +365,11 @@ fn importers_handle_arbitrary_input() {
     let texts = prop::collection::vec(word, 0..12);
     holds("importers_handle_arbitrary_input", 500, texts, |words| {
         let text = words.join(" ");
-        let pools = [
-            twemproxy_pools(&text),
-            nginx_upstreams(&text),
-            haproxy_backends(&text),
-        ];
-        for (_, pool) in pools.into_iter().flatten().flatten() {
-            if let Ok(pool) = pool {
-                prop_assert!(pool.place().is_ok(), "{text:?}");
+        for &system in Source::ALL {
+            if let Ok(topology) = parse(system, &text) {
+                let owner = topology.owner(b"key");
+                prop_assert!(owner.is_none_or(|owner| owner < topology.nodes().len()));
             }
-        }
-        for groups in [redis_nodes(&text), redis_groups(&text)]
-            .into_iter()
-            .flatten()
-        {
-            prop_assert!(RedisCluster::new(&groups).is_ok(), "{text:?}");
-        }
-        let simple = CassandraStrategy::Simple(2);
-        if let Ok(nodes) = cassandra_ring(&text) {
-            prop_assert!(Cassandra::new(&nodes, &simple).is_ok(), "{text:?}");
-        }
-        if let Ok((nodes, listed)) = cassandra_ranges(&text) {
-            prop_assert!(Cassandra::new(&nodes, &listed).is_ok(), "{text:?}");
         }
         Ok(())
     });
@@ -371,17 +377,25 @@ fn importers_handle_arbitrary_input() {
 
 #[test]
 fn nginx_uses_last_balancing_method() {
-    let upstream =
-        |methods: &str| nginx_upstreams(&format!("upstream a {{ {methods} server b:1; }}"));
-    assert!(upstream("hash $uri; hash $uri consistent;").is_ok());
+    let upstream = |methods: &str| {
+        parse(
+            Source::Nginx,
+            &format!("upstream a {{ {methods} server b:1; }}"),
+        )
+    };
+    let name = |methods: &str| upstream(methods).map(|topology| topology.name());
+    assert_eq!(name("hash $uri; hash $uri consistent;"), Ok("nginx"));
     for last in [
         "hash $uri;",
         "least_conn;",
         "ip_hash;",
         "random two least_conn;",
     ] {
-        assert!(
-            upstream(&format!("hash $uri consistent; {last}")).is_err(),
+        assert_eq!(
+            upstream(&format!("hash $uri consistent; {last}"))
+                .ok()
+                .map(|topology| topology.description()),
+            upstream(last).ok().map(|topology| topology.description()),
             "{last}"
         );
     }
@@ -389,28 +403,24 @@ fn nginx_uses_last_balancing_method() {
 
 #[test]
 fn explicit_twemproxy_names_keep_the_default_port() {
-    use crate::placement::topology::{ParseOptions, Topology};
-    use crate::placement::{Compatible, Placement};
-
     let text = "pool:\n  servers:\n   - 10.0.0.1:1:1 a:11211\n   - 10.0.0.2:1:1 b:11211\n";
-    let pool = twemproxy_pools(text).unwrap().remove(0).1.unwrap();
-    let stripped = Compatible::with_settings(pool.system, pool.nodes.clone()).unwrap();
-    let mut imported = pool.place().unwrap();
-    imported.reweight("a:11211", 1).unwrap();
-    let topology = Topology::parse(text.as_bytes(), &ParseOptions::default()).unwrap();
+    let topology = parse(Source::Twemproxy, text).unwrap();
     let owners = |placement: &dyn Placement| -> Vec<_> {
         let owner = |n: u32| placement.primary(format!("{n}:key").as_bytes());
         (0..500).map(owner).collect()
     };
-    assert_eq!(imported.nodes()[0].name.as_str(), "a:11211");
-    assert_eq!(owners(&imported), owners(&topology));
-    assert_ne!(owners(&imported), owners(&stripped));
+    // A bare placement takes its names for addresses, and strips the default port once.
+    let bare = |port: &str| {
+        let nodes = ["a", "b"].map(|host| WeightedNode::named(&format!("{host}{port}")).unwrap());
+        owners(&Compatible::with_settings(System::Twemproxy, nodes).unwrap())
+    };
+    assert_eq!(topology.nodes()[0].name, "a:11211");
+    assert_eq!(owners(&topology), bare(":11211:11211"));
+    assert_ne!(owners(&topology), bare(":11211"));
 }
 
 #[test]
 fn unassigned_redis_slots_need_an_option() {
-    use crate::placement::topology::{ParseOptions, Topology};
-
     let [a, b, c] = ["a", "b", "c"].map(|digit| digit.repeat(40));
     let half = format!("{a} 10.0.0.1:1@2 myself,master - 0 0 1 connected 0-8191\n");
     let truncated = format!("{half}{b} 10.0.0.2:1@2 slave {c} 0 0 2 connected\n");

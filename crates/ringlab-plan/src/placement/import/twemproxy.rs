@@ -1,10 +1,10 @@
 //! Parser for twemproxy (nutcracker) configuration, a YAML mapping of pool names to settings.
 
-use super::config::{Balancing, Config, NamedConfig, Settings, consistent_pools};
+use super::ImportError;
+use super::config::{Balancing, Config, NamedConfig, Settings};
 use super::text::check_not_elided;
 use super::words::{Names, Word, whole_lines};
 use super::yaml::Yaml;
-use super::{ImportError, Pools, check_input};
 use crate::placement::system::hashkit::KeyHash;
 use crate::placement::topology::Node;
 use crate::placement::topology::router::{Proxy, Twemproxy};
@@ -31,28 +31,6 @@ const OTHER_SETTINGS: [&str; 13] = [
     "server_retry_timeout",
     "server_failure_limit",
 ];
-
-/// Parses every pool in a twemproxy configuration. Only ketama distribution is supported.
-///
-/// ```
-/// # use ringlab_plan as ringlab;
-/// use ringlab::placement::{Placement, import};
-///
-/// let text = "cache:\n  distribution: ketama\n  servers:\n   - 10.0.0.1:6379:2 amber\n";
-/// for (name, pool) in import::twemproxy_pools(text)? {
-///     let twemproxy = pool?.place()?;
-///     assert_eq!((name.as_str(), twemproxy.nodes()[0].weight), ("cache", 2));
-/// }
-/// # Ok::<(), Box<dyn std::error::Error>>(())
-/// ```
-///
-/// # Errors
-///
-/// Fails if the input is not YAML or has no pools. An individual pool fails if it is malformed, has
-/// duplicate node names, or uses hash tags or an unsupported distribution or hash.
-pub fn twemproxy_pools(text: &str) -> Result<Pools, ImportError> {
-    consistent_pools(read(&check_input(text)?)?)
-}
 
 pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
     // Three dots also end a YAML document, but such files mark the start too.

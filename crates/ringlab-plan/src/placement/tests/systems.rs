@@ -442,11 +442,16 @@ fn cassandra_ranges_match_ring() {
         include_str!("../../../vectors/systems/cassandra-network-two-describering.txt"),
     ];
     for ((vector, ring), ranges) in texts.iter().zip(ranges) {
-        let mut by_ring = import::cassandra_ring(ring).unwrap();
-        let (mut by_ranges, listed) = import::cassandra_ranges(ranges).unwrap();
+        let mut options = topology::ParseOptions::default();
+        let by_ranges = Topology::parse(ranges.as_bytes(), &options).unwrap();
+        match parse_strategy(vector.description) {
+            CassandraStrategy::Simple(factor) => options.replicas = Some(factor),
+            CassandraStrategy::NetworkTopology(factors) => options.datacenters.extend(factors),
+            CassandraStrategy::Listed(_) => unreachable!(),
+        }
         let clusters = [
-            Cassandra::new(&by_ring, &parse_strategy(vector.description)).unwrap(),
-            Cassandra::new(&by_ranges, &listed).unwrap(),
+            Topology::parse(ring.as_bytes(), &options).unwrap(),
+            by_ranges,
         ];
         for key in KEYS.lines() {
             // Compare as sets: Cassandra lists replicas in ring order, while drivers group them by
@@ -460,12 +465,14 @@ fn cassandra_ranges_match_ring() {
             assert_eq!(expected.len(), vector.owners_per_key);
             assert_eq!(expected, listed, "{}: {key}", vector.file);
         }
-        for nodes in [&mut by_ring, &mut by_ranges] {
-            nodes.sort_by(|one, other| one.name.cmp(&other.name));
-            nodes
-                .iter_mut()
-                .for_each(|node| node.tokens.sort_unstable());
-        }
+        let [by_ring, by_ranges] = clusters.map(|cluster| {
+            let nodes = cluster.nodes().iter().cloned();
+            let nodes = nodes.map(|node| {
+                let tokens = SortedSet::from_iter(node.tokens);
+                (node.name, (node.datacenter, node.zone, tokens))
+            });
+            nodes.collect::<SortedMap<_, _>>()
+        });
         assert_eq!(by_ring, by_ranges, "{}", vector.file);
     }
 }

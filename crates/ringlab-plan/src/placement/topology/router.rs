@@ -237,16 +237,6 @@ impl Proxy {
         };
         ring.map(SystemTable::Points)
     }
-
-    /// Returns the system that places keys in the same way, if there is one.
-    pub(crate) fn system(&self) -> Option<System> {
-        match self {
-            Self::Twemproxy(settings) => settings.system(),
-            Self::Nginx(settings) => settings.system(),
-            Self::Haproxy(settings) => settings.system(),
-            Self::Envoy(settings) => settings.system(),
-        }
-    }
 }
 
 /// Builds the router of a registered placement.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ringlab_plan::placement::{Placement, import};
+use ringlab_plan::placement::Placement;
 use serde_json::{Value, from_str, from_value};
 
 use super::*;
@@ -87,36 +87,6 @@ fn layouts_agree_with_lookups() {
             assert_eq!(range.owner == topology.owner(key), !is_down, "{file}");
         }
     }
-}
-
-#[test]
-fn pool_importers_are_right_or_refuse() {
-    let mut accepted = 0;
-    for (file, owners) in recorded_owners() {
-        let readers = [
-            import::nginx_upstreams,
-            import::haproxy_backends,
-            import::twemproxy_pools,
-        ];
-        let pools = readers
-            .into_iter()
-            .flat_map(|read| read(&fixture(&file)))
-            .flatten();
-        for placement in pools
-            .flat_map(|(_, pool)| pool)
-            .map(|pool| pool.place().unwrap())
-        {
-            accepted += 1;
-            for (key, expected) in &owners {
-                // These functions leave cutting the query to the caller.
-                let node = placement
-                    .primary(key.split('?').next().unwrap().as_bytes())
-                    .unwrap();
-                assert_eq!(placement.nodes()[node].name.as_str(), expected, "{file}");
-            }
-        }
-    }
-    assert_eq!(accepted, 11);
 }
 
 #[test]

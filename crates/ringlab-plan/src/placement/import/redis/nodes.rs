@@ -1,34 +1,13 @@
 //! Parser for the `CLUSTER NODES` output of Redis Cluster and Valkey, which has one line per node.
 
-use super::{Entry, ImportError, REDIS_SLOTS, RedisGroup, Word, check_input, groups, lines, range};
+use super::{Entry, ImportError, REDIS_SLOTS, Word, lines, range};
 
 /// Number of fields before the slots: id, address, flags, master, ping and pong times, epoch and
 /// link state.
 const FIXED_FIELDS: usize = 8;
 
-/// Parses `CLUSTER NODES` output into the masters that own slots and their replicas, in input
-/// order.
-///
-/// Nodes are named by address, or by id if the address is unknown. A migrating slot belongs to its
-/// current owner.
-///
-/// ```
-/// # use ringlab_plan as ringlab;
-/// use ringlab::placement::{Placement, RedisCluster, import};
-///
-/// let text = "07c3 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 0-16383\n";
-/// let cluster = RedisCluster::new(&import::redis_nodes(text)?)?;
-/// assert_eq!(cluster.primary(b"foo"), Some(0));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
-/// ```
-///
-/// # Errors
-///
-/// Fails if a line is malformed, a slot has two masters, or two nodes share an address.
-pub fn redis_nodes(text: &str) -> Result<Vec<RedisGroup>, ImportError> {
-    groups(&read(&check_input(text)?)?)
-}
-
+/// Parses the nodes, and names each by its address, or by its id if the address is unknown. A
+/// migrating slot belongs to its current owner.
 pub(super) fn read(text: &str) -> Result<Vec<Entry<'_>>, ImportError> {
     let mut entries = Vec::new();
     let mut taken = [false; REDIS_SLOTS as usize];

@@ -5,28 +5,7 @@ use std::iter::Peekable;
 use std::vec::IntoIter;
 
 use super::values::{check_complete, values};
-use super::{Entry, ImportError, REDIS_SLOTS, RedisGroup, Word, check_input, claim_slots, groups};
-
-/// Parses `CLUSTER SHARDS` output into the shards that own slots, in input order. Each lists its
-/// master first. Nodes are named by address, as in [`redis_nodes`](super::redis_nodes).
-///
-/// ```
-/// # use ringlab_plan as ringlab;
-/// use ringlab::placement::{Placement, RedisCluster, import};
-///
-/// let text = r#"[{"slots":[0,16383],"nodes":[{"id":"07c3","port":7001,"ip":"127.0.0.1","role":"master"}]}]"#;
-/// let cluster = RedisCluster::new(&import::redis_groups(text)?)?;
-/// assert_eq!(cluster.primary(b"foo"), Some(0));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
-/// ```
-///
-/// # Errors
-///
-/// Fails if a value is malformed, a slot has two masters, a shard does not have exactly one master,
-/// or two nodes share an address.
-pub fn redis_groups(text: &str) -> Result<Vec<RedisGroup>, ImportError> {
-    groups(&read(&check_input(text)?)?)
-}
+use super::{Entry, ImportError, REDIS_SLOTS, Word, claim_slots};
 
 pub(super) fn read(text: &str) -> Result<Vec<Entry<'_>>, ImportError> {
     let mut values = Values(values(text).into_iter().peekable());

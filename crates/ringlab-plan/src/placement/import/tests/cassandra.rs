@@ -7,16 +7,20 @@ use super::*;
 
 #[test]
 fn parses_ring_with_two_datacenters() {
-    let nodes = cassandra_ring(fixture!("cassandra-network-two-ring.txt")).unwrap();
+    let options = ParseOptions {
+        datacenters: vec![("dc1".into(), 2), ("dc2".into(), 1)],
+        ..ParseOptions::default()
+    };
+    let text = fixture!("cassandra-network-two-ring.txt");
+    let cluster = Topology::parse(text.as_bytes(), &options).unwrap();
+    let nodes = cluster.nodes();
     assert_eq!(nodes.len(), 8);
     assert!(nodes.iter().all(|node| node.tokens.len() == 16));
-    let datacenters: Vec<&str> = nodes.iter().map(|node| node.datacenter.as_str()).collect();
-    assert_eq!(datacenters.iter().filter(|name| **name == "dc2").count(), 4);
-    let factors = [("dc1".to_owned(), 2), ("dc2".to_owned(), 1)];
-    let strategy = CassandraStrategy::NetworkTopology(factors.into());
-    let cluster = Cassandra::new(&nodes, &strategy).unwrap();
-    let mut owners = [usize::MAX; 8];
-    assert_eq!(cluster.first(b"key", &mut owners), 3);
+    let in_dc2 = nodes
+        .iter()
+        .filter(|node| node.datacenter.as_deref() == Some("dc2"));
+    assert_eq!(in_dc2.count(), 4);
+    assert_eq!(cluster.first(b"key", &mut [usize::MAX; 8]), 3);
 }
 
 #[test]
@@ -27,7 +31,8 @@ Datacenter: dc1
 10.0.0.2  r1  Up  Joining  1 KiB  ?  7
 10.0.0.3  r1  Up  Leaving  1 KiB  ?  42
 ";
-    let nodes = cassandra_ring(text).unwrap();
+    let cluster = parse(Source::Cassandra, text).unwrap();
+    let nodes = cluster.nodes();
     let names: Vec<&str> = nodes.iter().map(|node| node.name.as_str()).collect();
     assert_eq!(names, ["10.0.0.1", "10.0.0.3"]);
 }
@@ -42,8 +47,12 @@ Datacenter: eu-central
 10.0.0.3  eu-central-1c?      Normal  244 KiB  ?  42
 10.0.0.4  eu-central-1cUp     Joining 244 KiB  ?  99
 ";
-    let nodes = cassandra_ring(text).unwrap();
-    let racks: Vec<&str> = nodes.iter().map(|node| node.rack.as_str()).collect();
+    let cluster = parse(Source::Cassandra, text).unwrap();
+    let nodes = cluster.nodes();
+    let racks: Vec<&str> = nodes
+        .iter()
+        .filter_map(|node| node.zone.as_deref())
+        .collect();
     assert_eq!(racks, ["eu-central-1a", "eu-central-1b", "eu-central-1c"]);
 }
 
@@ -58,11 +67,12 @@ TokenRange(start_token:7, end_token:-9223372036854775808,
 TokenRange(start_token:-9223372036854775808, end_token:7, endpoints:[[::1]:7000], \
 endpoint_details:[EndpointDetails(host:[::1]:7000, datacenter:dc1, rack:r1)])
 ";
-    let (nodes, _) = cassandra_ranges(text).unwrap();
+    let cluster = parse(Source::Cassandra, text).unwrap();
+    let nodes = cluster.nodes();
     assert_eq!(nodes.len(), 1);
     assert_eq!(nodes[0].name.as_str(), "[::1]:7000");
-    assert_eq!(nodes[0].rack, "r1");
-    assert_eq!(nodes[0].tokens, [i64::MIN, 7]);
+    assert_eq!(nodes[0].zone.as_deref(), Some("r1"));
+    assert_eq!(nodes[0].tokens, [i64::MIN.into(), 7]);
 }
 
 #[test]
@@ -71,7 +81,8 @@ fn rejects_malformed_ranges() {
         format!("TokenRange(start_token:{begin}, end_token:{end}, endpoint_details:[{details}])\n")
     };
     let node = "EndpointDetails(host:a, datacenter:dc1, rack:r1)";
-    let ranges = |second: &str| error_message(cassandra_ranges(&(range("9", "5", node) + second)));
+    let ranges =
+        |second: &str| error_message(parse(Source::Cassandra, &(range("9", "5", node) + second)));
     assert_eq!(
         ranges(&range("5", "x", node)),
         "line 2, column 37: expected an integer token, found \"x\""
@@ -98,7 +109,7 @@ fn rejects_malformed_ranges() {
         "line 2, column 103: expected EndpointDetails(host: after \"r1),\""
     );
     assert_eq!(
-        error_message(cassandra_ranges("Datacenter: dc1")),
+        error_message(parse(Source::Cassandra, "TokenRange:")),
         "line 1, column 1: the input contains no `nodetool describering` ranges"
     );
 }

@@ -22,16 +22,15 @@ backend cache
 frontend in
   bind :80
 ";
-    let pools = haproxy_backends(text).unwrap();
-    assert_eq!(pools.len(), 1);
-    let pool = first_pool(Ok(pools)).unwrap();
-    assert_eq!(pool.system, System::HaproxyDjb2Avalanche);
-    let nodes = pool.nodes.iter().map(|node| (node.weight, node.id));
-    assert_eq!(nodes.collect::<Vec<_>>(), [(10, Some(7)), (20, None)]);
+    assert_eq!(usable_pools(text), ["cache"]);
+    let pool = parse_pool(text, "cache");
+    assert_eq!(summary(&pool), "haproxy-djb2-avalanche: amber 10, birch 20");
+    assert_eq!(pool.nodes()[0].id.as_deref(), Some("7"));
     let backend = |lines: &str| {
-        error_message(first_pool(haproxy_backends(&format!(
-            "backend a\n hash-type consistent\n{lines}\n balance uri\n"
-        ))))
+        error_message(parse(
+            Source::Haproxy,
+            &format!("backend a\n hash-type consistent\n{lines}\n balance uri\n"),
+        ))
     };
     assert_eq!(
         backend(" server a b:1 weight"),
@@ -61,10 +60,8 @@ frontend in
         backend(" server a b:1 id 0"),
         "line 3, column 18: expected an id of at least 1, found 0"
     );
-    assert!(backend(" hash-type consistent crc32").ends_with("use Topology::parse"));
-    assert!(backend(" server a b:1 backup").ends_with("use Topology::parse"));
     assert_eq!(
-        error_message(haproxy_backends("backend a\n server a b:1\n")),
+        error_message(parse(Source::Haproxy, "backend a\n server a b:1\n")),
         "line 1, column 9: backend \"a\" does not hash: it has no \"balance\" method"
     );
 }
@@ -102,29 +99,24 @@ defaults further from hashed
 backend named from further
   server a h:1
 ";
-    let summarize = |(name, pool): (String, Result<Pool, ImportError>)| {
-        let Pool { system, nodes } = pool.unwrap();
-        let weights: Vec<u32> = nodes.iter().map(|node| node.weight).collect();
-        (name, system, weights)
-    };
-    let pools: Vec<_> = haproxy_backends(text)
-        .unwrap()
-        .into_iter()
-        .map(summarize)
-        .collect();
     assert_eq!(
-        pools,
+        usable_pools(text),
+        ["bounded", "map-based", "usual", "named"]
+    );
+    assert_eq!(
+        ["bounded", "usual", "named"].map(|name| summary(&parse_pool(text, name))),
         [
-            ("bounded".to_owned(), System::HaproxyDjb2, vec![3, 5]),
-            ("usual".to_owned(), System::Haproxy, vec![1]),
-            ("named".to_owned(), System::HaproxyDjb2Avalanche, vec![3]),
+            "haproxy-djb2: a 3, b 5",
+            "haproxy: a 1",
+            "haproxy-djb2-avalanche: a 3"
         ]
     );
     let defaults = |lines: &str| {
         let backend = "backend a\n balance uri\n server a h:1\n";
-        error_message(first_pool(haproxy_backends(&format!(
-            "defaults\n hash-type consistent\n{lines}\n mode http\n{backend}"
-        ))))
+        error_message(parse(
+            Source::Haproxy,
+            &format!("defaults\n hash-type consistent\n{lines}\n mode http\n{backend}"),
+        ))
     };
     assert_eq!(
         defaults(" hash-balance-factor 150"),
@@ -138,18 +130,19 @@ backend named from further
 
 /// Outside HTTP mode, HAProxy 2.6.12 warns "Layer 7 hash not possible" and uses round robin.
 #[test]
-fn requires_balance_method_that_hashes_whole_key() {
-    let parse = |method: &str, mode: &str| {
-        first_pool(haproxy_backends(&format!(
-            "backend a\n balance {method}\n hash-type consistent\n server a h:1\n{mode}"
-        )))
+fn requires_balance_method_that_hashes() {
+    let backend = |method: &str, mode: &str| {
+        parse(
+            Source::Haproxy,
+            &format!("backend a\n balance {method}\n hash-type consistent\n server a h:1\n{mode}"),
+        )
     };
     let no_effect = "line 2, column 10: this method does not hash outside \"mode http\": HAProxy uses round robin";
     for method in ["uri", "url_param id", "hdr(host)"] {
-        assert!(parse(method, "").is_ok(), "{method}");
-        assert!(parse(method, " mode http\n").is_ok(), "{method}");
+        assert!(backend(method, "").is_ok(), "{method}");
+        assert!(backend(method, " mode http\n").is_ok(), "{method}");
         assert_eq!(
-            error_message(parse(method, " mode tcp\n")),
+            error_message(backend(method, " mode tcp\n")),
             no_effect,
             "{method}"
         );
@@ -157,13 +150,16 @@ fn requires_balance_method_that_hashes_whole_key() {
     let default_mode =
         "defaults\n timeout client 1m\nbackend a\n hash-type consistent\n balance uri\n";
     let without_mode = no_effect.replace("line 2", "line 5");
-    assert_eq!(error_message(haproxy_backends(default_mode)), without_mode);
+    assert_eq!(
+        error_message(parse(Source::Haproxy, default_mode)),
+        without_mode
+    );
     for method in ["rdp-cookie", "hash path"] {
-        assert!(parse(method, " mode tcp\n").is_ok(), "{method}");
+        assert!(backend(method, " mode tcp\n").is_ok(), "{method}");
     }
     for method in ["roundrobin", "leastconn", "random(2)", ""] {
         assert!(
-            error_message(parse(method, "")).contains("does not hash"),
+            error_message(backend(method, "")).contains("does not hash"),
             "{method}"
         );
     }
@@ -174,13 +170,10 @@ fn requires_balance_method_that_hashes_whole_key() {
         "uri depth 2",
         "uri whole len 9",
     ] {
-        assert!(
-            error_message(parse(method, "")).ends_with("use Topology::parse"),
-            "{method}"
-        );
+        assert!(backend(method, "").is_ok(), "{method}");
     }
-    assert!(error_message(parse("hash src,ipmask(24)", "")).contains("cannot be reproduced"));
-    assert!(parse("url_param len", "").is_ok());
+    assert!(error_message(backend("hash src,ipmask(24)", "")).contains("cannot be reproduced"));
+    assert!(backend("url_param len", "").is_ok());
 }
 
 /// Conditions are not evaluated, so accepting the block would apply both branches.
@@ -198,7 +191,7 @@ backend a
 ";
     let message =
         "line 4, column 2: conditional blocks are not supported: keep only the active branch";
-    assert_eq!(error_message(first_pool(haproxy_backends(text))), message);
+    assert_eq!(error_message(parse(Source::Haproxy, text)), message);
 }
 
 #[test]
@@ -213,23 +206,12 @@ fn conditional_affects_only_enclosed_backends() {
         backend("c"),
         backend("d")
     );
-    let pools = haproxy_backends(&text).unwrap();
-    let outcomes: Vec<_> = pools
-        .iter()
-        .map(|(name, pool)| (name.as_str(), pool.is_ok()))
-        .collect();
-    assert_eq!(
-        outcomes,
-        [("a", true), ("b", false), ("c", false), ("d", true)]
-    );
+    assert_eq!(usable_pools(&text), ["a", "d"]);
 }
 
 #[test]
 fn option_argument_is_not_parsed_as_option() {
     let text =
         "backend a\n balance uri\n hash-type consistent\n server a b:1 cookie backup weight 3\n";
-    assert_eq!(
-        first_pool(haproxy_backends(text)).unwrap().nodes[0].weight,
-        3
-    );
+    assert_eq!(summary(&parse_pool(text, "a")), "haproxy: a 3");
 }

@@ -3,8 +3,31 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+use std::ops::RangeInclusive;
+
 use super::*;
-use crate::placement::RedisGroup;
+
+/// The names of a master and its replicas, and their slots.
+type Group = (Vec<String>, Vec<RangeInclusive<u16>>);
+
+/// Returns the shards that own slots, in the order of their slots.
+fn groups(text: &str) -> Result<Vec<Group>, TopologyError> {
+    let map = super::super::redis::read(&decode(text.as_bytes())?)?;
+    let shards = map
+        .shards
+        .into_iter()
+        .filter(|shard| !shard.slots.is_empty());
+    let mut groups: Vec<Group> = shards
+        .map(|shard| {
+            (
+                shard.nodes.into_iter().map(|node| node.name).collect(),
+                shard.slots,
+            )
+        })
+        .collect();
+    groups.sort_by_key(|(_, slots)| *slots[0].start());
+    Ok(groups)
+}
 
 #[test]
 fn parses_real_cluster_nodes_output() {
@@ -16,17 +39,14 @@ fn parses_real_cluster_nodes_output() {
         (fixture!("redis-moving-nodes-giver.txt"), 3, 3),
         (fixture!("redis-moving-nodes-taker.txt"), 3, 3),
     ] {
-        let groups = redis_nodes(text).unwrap();
-        let cluster = RedisCluster::new(&groups).unwrap();
+        let cluster = Topology::parse(text.as_bytes(), &ParseOptions::default()).unwrap();
         assert_eq!(
-            (groups.len(), cluster.nodes().len()),
+            (groups(text).unwrap().len(), cluster.nodes().len()),
             (masters, nodes),
             "{text}"
         );
-        assert_eq!(cluster.slots_without_master(), 0, "{text}");
     }
-    let groups = redis_nodes(fixture!("redis-replicated-nodes.txt")).unwrap();
-    let cluster = RedisCluster::new(&groups).unwrap();
+    let cluster = parse(Source::Redis, fixture!("redis-replicated-nodes.txt")).unwrap();
     let mut owners = [usize::MAX; 3];
     assert_eq!(
         cluster.first(b"key", &mut owners),
@@ -39,25 +59,20 @@ fn parses_real_cluster_nodes_output() {
 fn ignores_bom_and_trailing_whitespace() {
     let nodes = fixture!("redis-replicated-nodes.txt");
     let with_bom = format!("\u{feff}{nodes}");
-    assert_eq!(redis_nodes(&with_bom), redis_nodes(nodes));
+    assert_eq!(groups(&with_bom), groups(nodes));
     assert_eq!(Format::detect(&with_bom), Some(Format::RedisNodes));
-    for groups in [
+    for text in [
         fixture!("redis-equal-shards.txt"),
         fixture!("redis-equal-shards-terminal.txt"),
         fixture!("redis-equal-shards-json.txt"),
     ] {
-        let spaced = format!("\u{feff}{}  \n", groups.replace('\n', "  \r\n"));
-        assert_eq!(redis_groups(&spaced), redis_groups(groups), "{spaced}");
+        let spaced = format!("\u{feff}{}  \n", text.replace('\n', "  \r\n"));
+        assert_eq!(groups(&spaced), groups(text), "{spaced}");
     }
 }
 
-/// The server lists shards in arbitrary order, so both sides are sorted first.
 #[test]
 fn all_shard_formats_match_cluster_nodes() {
-    let sorted = |mut groups: Vec<RedisGroup>| {
-        groups.sort_by_key(|group| *group.slots[0].start());
-        groups
-    };
     for (nodes, forms) in [
         (
             fixture!("redis-equal-nodes.txt"),
@@ -91,9 +106,9 @@ fn all_shard_formats_match_cluster_nodes() {
             ],
         ),
     ] {
-        let nodes = sorted(redis_nodes(nodes).unwrap());
+        let nodes = groups(nodes).unwrap();
         for form in forms {
-            assert_eq!(sorted(redis_groups(form).unwrap()), nodes, "{form}");
+            assert_eq!(groups(form).unwrap(), nodes, "{form}");
         }
     }
 }
@@ -104,11 +119,11 @@ fn skips_failed_master_after_failover() {
     let node = |port: u16, health: &str| {
         format!("id\nn{port}\nport\n{port}\nip\n127.0.0.1\nrole\nmaster\nhealth\n{health}\n")
     };
-    let groups = |nodes: &str| redis_groups(&format!("slots\n0\n5\nnodes\n{nodes}")).unwrap();
-    let after = groups(&(node(7001, "fail") + &node(7002, "online")));
-    assert_eq!(after, groups(&node(7002, "online")));
+    let shard = |nodes: &str| groups(&format!("slots\n0\n5\nnodes\n{nodes}")).unwrap();
+    let after = shard(&(node(7001, "fail") + &node(7002, "online")));
+    assert_eq!(after, shard(&node(7002, "online")));
     assert_eq!(
-        groups(&node(7001, "fail"))[0].nodes.len(),
+        shard(&node(7001, "fail"))[0].0.len(),
         1,
         "a failed master without a replacement is kept"
     );
@@ -122,10 +137,10 @@ fn master_without_address_is_named_by_id() {
 09e5 :0@0 slave,fail,noaddr 07c3 1 1 1 disconnected
 10f6 :0@0 slave,fail,noaddr 08d4 1 1 1 disconnected
 ";
-    let groups = redis_nodes(text).unwrap();
+    let groups = groups(text).unwrap();
     let nodes: Vec<&str> = groups
         .iter()
-        .flat_map(|group| &group.nodes)
+        .flat_map(|(nodes, _)| nodes)
         .map(|node| node.as_str())
         .collect();
     assert_eq!(nodes, ["07c3", "08d4"]);
@@ -135,9 +150,9 @@ fn master_without_address_is_named_by_id() {
 fn rejects_malformed_shards() {
     let file = |slots: &str, rest: &str| {
         let node = "id\nab\nport\n7001\nip\n127.0.0.1\nrole\nmaster\n";
-        redis_groups(&format!("slots\n{slots}\nnodes\n{node}{rest}"))
+        groups(&format!("slots\n{slots}\nnodes\n{node}{rest}"))
     };
-    assert_eq!(file("0\n5\n7\n7", "").unwrap()[0].slots, [0..=5, 7..=7]);
+    assert_eq!(file("0\n5\n7\n7", "").unwrap()[0].1, [0..=5, 7..=7]);
     assert_eq!(file("0\n5", "\n\n").unwrap(), file("0\n5", "").unwrap());
     assert_eq!(
         error_message(file("0\nx", "")),
@@ -176,14 +191,11 @@ fn rejects_malformed_shards() {
     );
     let terminal = "1) 1) \"slots\"\n   2) 1) (integer) 0\n      2) (integer) 9\n   3) \"nodes\"\n";
     assert_eq!(
-        error_message(redis_groups(terminal)),
+        error_message(groups(terminal)),
         "line 4, column 8: this shard has no node with the role \"master\""
     );
-    let json = |nodes: &str| {
-        error_message(redis_groups(&format!(
-            "[{{\"slots\":[0,1],\"nodes\":[{nodes}"
-        )))
-    };
+    let json =
+        |nodes: &str| error_message(groups(&format!("[{{\"slots\":[0,1],\"nodes\":[{nodes}")));
     assert_eq!(
         json("{\"port\":1"),
         "line 1, column 28: expected \"id\", found \"port\""
@@ -195,9 +207,5 @@ fn rejects_malformed_shards() {
     assert_eq!(
         json("{\"id\":\"ab\",\"ip\":null}]}]"),
         "line 1, column 28: expected \"ip\", \"port\" and \"role\" after this \"id\""
-    );
-    assert_eq!(
-        error_message(redis_groups("hello")),
-        "line 1, column 1: expected \"slots\", found \"hello\""
     );
 }
