@@ -5,7 +5,6 @@
 //! a name. [`registry`] lists the placements that can be chosen by name. See
 //! `docs/choosing.md` for help choosing an algorithm.
 
-mod algorithm;
 mod anchor;
 mod bounded;
 mod cassandra;
@@ -31,8 +30,6 @@ mod virtual_nodes;
 #[cfg(test)]
 mod tests;
 
-pub use self::algorithm::Algorithm;
-pub(crate) use self::algorithm::VIRTUAL_NODES;
 pub use self::anchor::Anchor;
 pub use self::bounded::BoundedLoads;
 pub use self::cassandra::{Cassandra, CassandraNode, CassandraStrategy, cassandra_token};
@@ -45,6 +42,7 @@ pub use self::nodes::WeightedNode;
 pub use self::partitions::Partitions;
 pub use self::rebuilt::{Rebuilt, Table};
 pub use self::redis::{REDIS_SLOTS, RedisCluster, RedisGroup, redis_slot};
+pub(crate) use self::registry::VIRTUAL_NODES;
 pub use self::rendezvous::{Rendezvous, RendezvousTable};
 pub use self::system::{Compatible, Continuum, System, SystemTable};
 pub use self::topology::Topology;
@@ -127,9 +125,9 @@ pub trait Placement: Send + Sync {
     ///
     /// ```
     /// # use ringlab_plan as ringlab;
-    /// use ringlab::placement::{Algorithm, Placement, WeightedNode};
+    /// use ringlab::placement::{Placement, WeightedNode, registry::Descriptor};
     /// let nodes = vec![WeightedNode::named("amber")?, WeightedNode::named("birch")?];
-    /// let mut placement = Algorithm::BoundedLoads { factor: 1_250 }.place(nodes)?;
+    /// let mut placement = Descriptor::bounded_loads(1_250).place(nodes)?;
     /// assert_eq!(placement.assign(b"user:42"), Some(1));
     /// assert_eq!(placement.assign(b"user:42"), Some(1));
     /// // Birch is full now, until one is released.

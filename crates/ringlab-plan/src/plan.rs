@@ -6,11 +6,11 @@
 //!
 //! ```
 //! # use ringlab_plan as ringlab;
-//! use ringlab::placement::Algorithm;
+//! use ringlab::placement::registry::Descriptor;
 //! use ringlab::placement::topology::{Edit, Node, Topology};
 //! use ringlab::plan::{self, Change, Options};
 //!
-//! let topology = Topology::new(Algorithm::Ring, vec![Node::new("a"), Node::new("b")])?;
+//! let topology = Topology::new(Descriptor::RING, vec![Node::new("a"), Node::new("b")])?;
 //! let change = Change::Edits(vec![Edit::Add(Node::new("c"))]);
 //! let mut analysis = plan::plan(&topology, &change, &Options::default())?;
 //! for user in 0..1_000 {

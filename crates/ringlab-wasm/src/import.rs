@@ -86,7 +86,7 @@ pub(crate) fn read_options(options: &Object) -> Result<ParseOptions, JsValue> {
     let system = given.system.map(|name| name.parse::<Source>()).transpose();
     options.system = system.map_err(|cause| option_error("system", &cause.to_string()))?;
     let algorithm = given.algorithm.map(|name| name.parse()).transpose();
-    options.placement = algorithm.map_err(|cause| placement_error(&cause))?;
+    options.algorithm = algorithm.map_err(|cause| placement_error(&cause))?;
     let key_type = given
         .key_type
         .map(|name| name.parse::<KeyType>())

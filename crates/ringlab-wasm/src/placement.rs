@@ -5,7 +5,7 @@ use std::ops::{Deref, DerefMut};
 
 use ringlab_plan::placement::registry::{self, Descriptor};
 use ringlab_plan::placement::{
-    Algorithm, Placement as CorePlacement, PlacementError, System, TableSize, WeightedNode,
+    Placement as CorePlacement, PlacementError, System, TableSize, WeightedNode,
 };
 use wasm_bindgen::prelude::*;
 
@@ -219,9 +219,9 @@ fn configured(
     factor: u32,
     size: Option<u32>,
 ) -> Result<Descriptor, PlacementError> {
-    let system = match (placement.algorithm(), factor, size) {
-        (Some(Algorithm::BoundedLoads { .. }), 1.., _) => {
-            return Ok(Algorithm::BoundedLoads { factor }.into());
+    let system = match (placement.system(), factor, size) {
+        (_, 1.., _) if placement.name() == "bounded-loads" => {
+            return Ok(Descriptor::bounded_loads(factor));
         }
         (_, 1.., _) => {
             return Err(PlacementError::Unable {
@@ -229,17 +229,13 @@ fn configured(
                 what: "bound loads",
             });
         }
-        (Some(Algorithm::Compatible(System::EnvoyRingHash { .. })), _, Some(minimum)) => {
-            System::EnvoyRingHash { minimum }
-        }
-        (Some(Algorithm::Compatible(System::EnvoyMaglev { .. })), _, Some(size)) => {
-            System::EnvoyMaglev {
-                size: TableSize::new(size)?,
-            }
-        }
+        (Some(System::EnvoyRingHash { .. }), _, Some(minimum)) => System::EnvoyRingHash { minimum },
+        (Some(System::EnvoyMaglev { .. }), _, Some(size)) => System::EnvoyMaglev {
+            size: TableSize::new(size)?,
+        },
         _ => return Ok(placement),
     };
-    Ok(Algorithm::Compatible(system).into())
+    Ok(system.into())
 }
 
 fn node(name: &str, weight: u32, id: u32) -> Result<WeightedNode, PlacementError> {

@@ -1,6 +1,6 @@
 //! Checks the comparison's statistics on inputs with known results.
 
-use ringlab::placement::Algorithm;
+use ringlab::placement::registry::Descriptor;
 
 use super::contender::Contender;
 use super::exact::{self, ExactResults};
@@ -9,6 +9,10 @@ use super::published::Published;
 use super::subject::{Change, Subject, node, resizing};
 use super::timed::Timings;
 use super::{Comparison, Row, SIZES, page, plot};
+
+fn named(name: &str) -> Descriptor {
+    name.parse().unwrap()
+}
 
 fn keys(count: usize) -> Vec<String> {
     (0..count).map(|number| format!("key:{number}")).collect()
@@ -39,10 +43,10 @@ fn misplaced_counts_moves_between_surviving_nodes() {
 #[test]
 fn monotonicity_matches_theory() {
     let ours = [
-        Algorithm::Ring,
-        Algorithm::Jump,
-        Algorithm::Anchor,
-        Algorithm::Rendezvous,
+        named("ring"),
+        named("jump"),
+        named("anchor"),
+        named("rendezvous"),
     ];
     let published = Published::ALL.map(Contender::Published);
     for contender in ours.map(Contender::Ringlab).into_iter().chain(published) {
@@ -52,24 +56,21 @@ fn monotonicity_matches_theory() {
         assert_eq!(exact.relocated, [0.0; 3], "{contender}");
     }
     // Partitions move the minimum, but do not return to their original owners.
-    let partitions = measured(Contender::Ringlab(Algorithm::Partitions), 50);
+    let partitions = measured(Contender::Ringlab(named("partitions")), 50);
     assert_eq!(partitions.leaving, [0.0; 3]);
-    let [tenth, _, half] = measured(Contender::Ringlab(Algorithm::Modulo), 50).leaving;
+    let [tenth, _, half] = measured(Contender::Ringlab(named("modulo")), 50).leaving;
     // From 50 to 45 nodes, a key stays only if both remainders agree: 45 of every 450 hashes.
     assert!((0.78..0.82).contains(&tenth), "{tenth}");
     // From 50 to 25 nodes, every remainder below 25 is unchanged.
     assert_eq!(half, 0.0);
-    let maglev = measured(Contender::Ringlab(Algorithm::Maglev), 50).leaving[0];
+    let maglev = measured(Contender::Ringlab(named("maglev")), 50).leaving[0];
     assert!(maglev > 0.0 && maglev < tenth / 4.0, "{maglev}");
 }
 
 #[test]
 fn bounded_loads_cap_imbalance() {
-    let ring = measured(Contender::Ringlab(Algorithm::Ring), 100);
-    let bounded = measured(
-        Contender::Ringlab(Algorithm::BoundedLoads { factor: 1_250 }),
-        100,
-    );
+    let ring = measured(Contender::Ringlab(named("ring")), 100);
+    let bounded = measured(Contender::Ringlab(named("bounded-loads")), 100);
     // The cap is 1.25 times the mean of 50 keys, rounded up.
     assert!(bounded.balance.max <= 63.0 / 50.0, "{bounded:?}");
     // Rounding up adds at most one key, and there are at most 151 nodes.
@@ -83,18 +84,15 @@ fn measures_retained_memory() {
         let subject = Subject::new(Contender::Ringlab(algorithm), nodes);
         subject.bytes / nodes as i64
     };
-    let names = bytes_per_node(Algorithm::Modulo, 1_000);
+    let names = bytes_per_node(named("modulo"), 1_000);
     assert!(names > node(0).name.as_str().len() as i64, "{names}");
     // Jump and modulo differ by only a few bytes in total.
-    assert!((bytes_per_node(Algorithm::Jump, 1_000) - names).abs() <= 1);
+    assert!((bytes_per_node(named("jump"), 1_000) - names).abs() <= 1);
     // 160 points of at least eight bytes.
-    assert!(bytes_per_node(Algorithm::Ring, 1_000) > names + 160 * 8);
+    assert!(bytes_per_node(named("ring"), 1_000) > names + 160 * 8);
     // Dx adds two u32 map entries and two bitmap bits per node.
     let dx = Subject::new(Contender::Published(Published::Dx), 1_024).bytes / 1_024;
-    assert!(
-        dx <= bytes_per_node(Algorithm::Modulo, 1_024) + 4 + 4,
-        "{dx}"
-    );
+    assert!(dx <= bytes_per_node(named("modulo"), 1_024) + 4 + 4, "{dx}");
 }
 
 /// Covers every size up to just past a power of two.
@@ -145,7 +143,7 @@ fn single_rebuild_matches_incremental_changes() {
 fn resizing_stays_in_bounds_and_removes_from_end() {
     for nodes in SIZES {
         let mut count = nodes;
-        for change in resizing(Contender::Ringlab(Algorithm::Jump), nodes) {
+        for change in resizing(Contender::Ringlab(named("jump")), nodes) {
             match change {
                 Change::Add(_) => count += 1,
                 Change::Remove(index) => {

@@ -99,7 +99,7 @@ impl ClusterArgs {
             (Some(path), ..) => Text::read(path)?,
             (_, Some(nodes), ..) => Text::node_list("--nodes", node_list(nodes)),
             (_, _, Some(count), _) => {
-                options.placement = Some(self.partitioner.map_or_else(|| partitioner("java"), Ok)?);
+                options.algorithm = Some(self.partitioner.map_or_else(|| partitioner("java"), Ok)?);
                 Text::node_list(
                     "--partitions",
                     (0..count.get())
@@ -180,7 +180,7 @@ impl ClusterArgs {
         let mut options = ParseOptions::default();
         options.key_type = self.key_type.clone();
         (options.system, options.pool) = (self.system, self.pool.clone());
-        (options.placement, options.virtual_nodes) =
+        (options.algorithm, options.virtual_nodes) =
             (self.algorithm.or(self.partitioner), self.virtual_nodes);
         for factor in &self.replicas {
             let count = |text: &str| {

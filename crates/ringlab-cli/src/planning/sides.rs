@@ -37,11 +37,11 @@ pub(super) fn divide(options: &ParseOptions, before: &Text, after: &Text) -> [Pa
     );
     let accepts = |file: &Contents| {
         options
-            .placement
+            .algorithm
             .is_some_and(|chosen| file.placements.contains(&chosen.name()))
     };
     confine(&|file| accepts(file) && file.placement.is_none(), |side| {
-        side.placement = None
+        side.algorithm = None
     });
     confine(
         &|file| {
@@ -56,7 +56,7 @@ pub(super) fn divide(options: &ParseOptions, before: &Text, after: &Text) -> [Pa
     let has_key_types = |file: &Contents| {
         let placement = file
             .placement
-            .or(options.placement.map(|chosen| chosen.name()));
+            .or(options.algorithm.map(|chosen| chosen.name()));
         file.key_types.is_some()
             || file.system == Source::Nodes
                 && placement.is_some_and(|name| name.starts_with("kafka-"))

@@ -18,26 +18,40 @@
 use std::fmt;
 use std::str::FromStr;
 
-use ringlab_core::ring::WEIGHT_MAX;
+use ringlab_core::ring::{NODES_MAX, WEIGHT_MAX};
 
 use self::Family::{General, Graphite, Kafka, Library, Memcached, Proxy};
 use super::system::graphite::Relay;
 use super::system::kafka::Partitioner;
 use super::system::{HAPROXY_WEIGHT_MAX, memcached};
 use super::topology::{Failover, WeightRange};
-use super::{Algorithm, Placement, PlacementError, System, TableSize, WeightedNode};
+use super::{
+    Anchor, BoundedLoads, Compatible, Jump, Maglev, Modulo, MultiProbe, Partitions, Placement,
+    PlacementError, Rendezvous, System, TableSize, VirtualNodes, WeightedNode,
+};
+
+/// Virtual nodes per unit of weight.
+pub(crate) const VIRTUAL_NODES: u32 = 160;
+/// The number of partitions, enough for a thousand nodes.
+pub(super) const PARTITIONS: u32 = 1 << 16;
+/// AnchorHash capacity as a multiple of the initial node count. Spare capacity lets nodes join
+/// later but adds lookup steps.
+const ANCHOR_CAPACITY_FACTOR: u32 = 2;
+/// Minimum AnchorHash capacity.
+const ANCHOR_CAPACITY_MIN: u32 = 64;
 
 #[rustfmt::skip]
 static REGISTRY: &[Descriptor] = &[
-    general(Algorithm::Ring, Some(RING_WEIGHTS), "Ringlab's ring, with virtual nodes and zones"),
-    general(Algorithm::BoundedLoads { factor: 1_250 }, up_to(WEIGHT_MAX), "a ring that caps each node's current load"),
-    general(Algorithm::Partitions, ANY, "65,536 equal partitions that move as units"),
-    general(Algorithm::Jump, UNWEIGHTED, "jump hash; only the last node can leave"),
-    general(Algorithm::Rendezvous, ANY, "highest random weight; a lookup visits every node"),
-    general(Algorithm::Maglev, ANY, "a lookup table of 65,537 entries"),
-    general(Algorithm::MultiProbe, ANY, "one point per node, and 21 probes per key"),
-    general(Algorithm::Anchor, UNWEIGHTED, "AnchorHash, with a fixed capacity"),
-    general(Algorithm::Modulo, UNWEIGHTED, "the hash modulo the node count"),
+    Descriptor::RING,
+    // The factor follows the documentation of HAProxy and Envoy.
+    Descriptor::bounded_loads(1_250),
+    general("partitions", Kind::Partitions, ANY, "65,536 equal partitions that move as units"),
+    general("jump", Kind::Jump, UNWEIGHTED, "jump hash; only the last node can leave"),
+    general("rendezvous", Kind::Rendezvous, ANY, "highest random weight; a lookup visits every node"),
+    general("maglev", Kind::Maglev, ANY, "a lookup table of 65,537 entries"),
+    general("multi-probe", Kind::MultiProbe, ANY, "one point per node, and 21 probes per key"),
+    general("anchor", Kind::Anchor, UNWEIGHTED, "AnchorHash, with a fixed capacity"),
+    general("modulo", Kind::Modulo, UNWEIGHTED, "the hash modulo the node count"),
     system(System::LibmemcachedKetama, Memcached, UNWEIGHTED, "libmemcached's consistent distribution"),
     system(System::LibmemcachedWeighted, Memcached, ANY, "libmemcached's weighted ketama"),
     system(System::Twemproxy, Memcached, ANY, "twemproxy, ketama with fnv1a_64"),
@@ -106,7 +120,7 @@ pub struct Descriptor {
     family: Family,
     weights: Option<WeightRange>,
     failover: Failover,
-    build: Build,
+    kind: Kind,
 }
 
 /// What a placement is used for.
@@ -127,27 +141,38 @@ pub enum Family {
     Graphite,
 }
 
+/// How a placement is built. The planner draws and edits some kinds in their own way.
 #[derive(Clone, Copy)]
-enum Build {
-    Algorithm(Algorithm),
-    Function(Place),
+pub(crate) enum Kind {
+    Ring,
+    BoundedLoads { factor: u32 },
+    Partitions,
+    Jump,
+    Rendezvous,
+    Maglev,
+    MultiProbe,
+    Anchor,
+    Modulo,
+    System(System),
+    Other(Place),
 }
 
 type Place = fn(Vec<WeightedNode>) -> Placed;
 pub(crate) type Placed = Result<Box<dyn Placement>, PlacementError>;
 
 const fn general(
-    algorithm: Algorithm,
+    name: &'static str,
+    kind: Kind,
     weights: Option<WeightRange>,
     summary: &'static str,
 ) -> Descriptor {
     Descriptor {
-        name: algorithm.name(),
+        name,
         summary,
         family: General,
         weights,
         failover: Failover::NextNode,
-        build: Build::Algorithm(algorithm),
+        kind,
     }
 }
 
@@ -159,11 +184,30 @@ const fn system(
 ) -> Descriptor {
     Descriptor {
         family,
-        ..general(Algorithm::Compatible(system), weights, summary)
+        ..general(system.name(), Kind::System(system), weights, summary)
     }
 }
 
 impl Descriptor {
+    /// Ringlab's ring, with 160 virtual nodes per unit of weight.
+    pub const RING: Self = general(
+        "ring",
+        Kind::Ring,
+        Some(RING_WEIGHTS),
+        "Ringlab's ring, with virtual nodes and zones",
+    );
+
+    /// Describes [`BoundedLoads`] with a limit of `factor` thousandths of the mean load.
+    #[must_use]
+    pub const fn bounded_loads(factor: u32) -> Self {
+        general(
+            "bounded-loads",
+            Kind::BoundedLoads { factor },
+            up_to(WEIGHT_MAX),
+            "a ring that caps each node's current load",
+        )
+    }
+
     /// Describes a placement in which the keys of a node that is down go to their next owners.
     const fn new(
         name: &'static str,
@@ -178,7 +222,7 @@ impl Descriptor {
             family,
             weights,
             failover: Failover::NextNode,
-            build: Build::Function(place),
+            kind: Kind::Other(place),
         }
     }
 
@@ -221,13 +265,17 @@ impl Descriptor {
         self.weights
     }
 
-    /// Returns the [`Algorithm`], if that enum can name this placement.
+    /// Returns the system with its parameters, if the placement is a [`Compatible`] one.
     #[must_use]
-    pub const fn algorithm(self) -> Option<Algorithm> {
-        match self.build {
-            Build::Algorithm(algorithm) => Some(algorithm),
-            Build::Function(_) => None,
+    pub const fn system(self) -> Option<System> {
+        match self.kind {
+            Kind::System(system) => Some(system),
+            _ => None,
         }
+    }
+
+    pub(crate) const fn kind(self) -> Kind {
+        self.kind
     }
 
     /// Applies unless the placement has a router of its own.
@@ -241,20 +289,35 @@ impl Descriptor {
     ///
     /// See [`Placement::add`].
     pub fn place(self, nodes: Vec<WeightedNode>) -> Result<Box<dyn Placement>, PlacementError> {
-        match self.build {
-            Build::Algorithm(algorithm) => algorithm.place(nodes),
-            Build::Function(place) => place(nodes),
-        }
+        Ok(match self.kind {
+            Kind::Ring => Box::new(VirtualNodes::new(VIRTUAL_NODES, nodes)?),
+            Kind::BoundedLoads { factor } => {
+                Box::new(BoundedLoads::new(factor, VIRTUAL_NODES, nodes)?)
+            }
+            Kind::Partitions => Box::new(Partitions::new(PARTITIONS, nodes)?),
+            Kind::Jump => Box::new(Jump::new(nodes)?),
+            Kind::Rendezvous => Box::new(Rendezvous::new(nodes)?),
+            Kind::Maglev => Box::new(Maglev::new(nodes)?),
+            Kind::MultiProbe => Box::new(MultiProbe::new(nodes)?),
+            Kind::Anchor => {
+                let capacity = (nodes.len() as u32)
+                    .saturating_mul(ANCHOR_CAPACITY_FACTOR)
+                    .clamp(ANCHOR_CAPACITY_MIN, NODES_MAX as u32);
+                Box::new(Anchor::new(capacity, nodes)?)
+            }
+            Kind::Modulo => Box::new(Modulo::new(nodes)?),
+            Kind::System(system) => Box::new(Compatible::with_settings(system, nodes)?),
+            Kind::Other(place) => place(nodes)?,
+        })
     }
 }
 
-/// Keeps the algorithm's parameters, such as a table size.
-impl From<Algorithm> for Descriptor {
-    fn from(algorithm: Algorithm) -> Self {
-        let entry = algorithm.name().parse();
+/// Keeps the system's parameters, such as a table size.
+impl From<System> for Descriptor {
+    fn from(system: System) -> Self {
         Self {
-            build: Build::Algorithm(algorithm),
-            ..entry.expect("every algorithm is registered")
+            kind: Kind::System(system),
+            ..system.name().parse().expect("every system is registered")
         }
     }
 }
@@ -274,9 +337,16 @@ impl FromStr for Descriptor {
 
 impl PartialEq for Descriptor {
     fn eq(&self, other: &Self) -> bool {
-        self.name == other.name && self.algorithm() == other.algorithm()
+        match (self.kind, other.kind) {
+            (Kind::BoundedLoads { factor }, Kind::BoundedLoads { factor: other }) => {
+                factor == other
+            }
+            _ => self.name == other.name && self.system() == other.system(),
+        }
     }
 }
+
+impl Eq for Descriptor {}
 
 impl fmt::Display for Descriptor {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

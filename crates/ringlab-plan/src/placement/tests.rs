@@ -9,6 +9,7 @@ use ringlab_core::property::{holds, is_broken};
 mod non_ascii;
 mod systems;
 
+use super::registry::{Descriptor, Family, Kind};
 use super::*;
 
 const KEYS: u32 = 4_000;
@@ -35,27 +36,28 @@ fn owners(placement: &dyn Placement) -> Vec<String> {
     (0..KEYS).map(owner).collect()
 }
 
-fn takes_weights(algorithm: Algorithm) -> bool {
-    !matches!(
-        algorithm,
-        Algorithm::Jump | Algorithm::Anchor | Algorithm::Modulo
-    )
+fn named(name: &str) -> Descriptor {
+    name.parse().unwrap()
+}
+
+fn general_purpose() -> impl Iterator<Item = Descriptor> {
+    registry::all().filter(|entry| entry.family() == Family::General)
+}
+
+fn takes_weights(algorithm: Descriptor) -> bool {
+    algorithm.weights().is_some()
 }
 
 /// Returns the general-purpose algorithms that move the minimum number of keys on a change.
-fn minimal_movement_algorithms() -> impl Iterator<Item = Algorithm> {
-    let moves_more =
-        |algorithm: &Algorithm| matches!(algorithm, Algorithm::Modulo | Algorithm::Maglev);
-    Algorithm::OWN
-        .into_iter()
-        .filter(move |algorithm| !moves_more(algorithm))
+fn minimal_movement_algorithms() -> impl Iterator<Item = Descriptor> {
+    general_purpose().filter(|algorithm| !matches!(algorithm.kind(), Kind::Modulo | Kind::Maglev))
 }
 
 /// Returns whether weights have an upper limit. Algorithms that use only relative shares have none.
-fn has_weight_limit(algorithm: Algorithm) -> bool {
-    match algorithm {
-        Algorithm::Partitions | Algorithm::Rendezvous | Algorithm::Maglev => false,
-        Algorithm::Compatible(system) => {
+fn has_weight_limit(algorithm: Descriptor) -> bool {
+    match algorithm.kind() {
+        Kind::Partitions | Kind::Rendezvous | Kind::Maglev => false,
+        Kind::System(system) => {
             let by_share = [
                 "libmemcached-weighted",
                 "twemproxy",
@@ -115,7 +117,7 @@ fn empty_placement_has_no_owners() {
 
 #[test]
 fn keys_are_spread_by_weight() {
-    for algorithm in Algorithm::OWN {
+    for algorithm in general_purpose() {
         let weights: &[u32] = if takes_weights(algorithm) {
             &[1, 2, 0, 3, 4]
         } else {
@@ -157,7 +159,7 @@ fn remove_moves_only_keys_of_removed_node() {
         let mut placement = algorithm.place(nodes(&[1; 9])).unwrap();
         let before = owners(&*placement);
         let last = "node-8";
-        let removed = if algorithm == Algorithm::Jump {
+        let removed = if algorithm == named("jump") {
             last
         } else {
             "node-4"
@@ -185,10 +187,10 @@ fn maglev_moves_few_extra_keys() {
 #[test]
 fn name_based_placements_ignore_node_order() {
     for algorithm in [
-        Algorithm::Ring,
-        Algorithm::Rendezvous,
-        Algorithm::Maglev,
-        Algorithm::MultiProbe,
+        named("ring"),
+        named("rendezvous"),
+        named("maglev"),
+        named("multi-probe"),
     ] {
         let mut list = nodes(&[1, 2, 3, 1, 2]);
         let before = owners(&*algorithm.place(list.clone()).unwrap());
@@ -203,7 +205,7 @@ fn name_based_placements_ignore_node_order() {
 
 #[test]
 fn failed_change_leaves_placement_unmodified() {
-    for algorithm in Algorithm::OWN {
+    for algorithm in general_purpose() {
         let mut placement = algorithm.place(nodes(&[1; 5])).unwrap();
         let before = owners(&*placement);
         let taken = WeightedNode::named("node-3").unwrap();
@@ -237,11 +239,7 @@ fn incremental_changes_match_rebuild() {
     let steps = prop::collection::vec((0_u8..12, 0_u32..4, any::<bool>()), 1..20);
     let property = |skip_removals: bool| {
         move |steps: Vec<(u8, u32, bool)>| {
-            for algorithm in [
-                Algorithm::Ring,
-                Algorithm::Rendezvous,
-                Algorithm::MultiProbe,
-            ] {
+            for algorithm in [named("ring"), named("rendezvous"), named("multi-probe")] {
                 let mut changed = algorithm.place(Vec::new()).unwrap();
                 for &(number, weight, keep) in &steps {
                     let name = format!("node-{number}");
@@ -358,7 +356,7 @@ fn weighted_partitions_are_assigned_round_robin() {
 
 #[test]
 fn anchor_capacity_is_clamped_to_node_limit() {
-    let many = Algorithm::Anchor.place(nodes(&[1; 1 << 15])).unwrap();
+    let many = named("anchor").place(nodes(&[1; 1 << 15])).unwrap();
     assert_eq!(many.nodes().len(), 1 << 15);
 }
 
@@ -370,15 +368,7 @@ fn multi_probe_enforces_point_limit() {
 }
 
 #[test]
-fn algorithm_names_round_trip() {
-    for algorithm in Algorithm::all() {
-        assert_eq!(algorithm.name().parse(), Ok(algorithm));
-    }
-    assert!("maglef".parse::<Algorithm>().is_err());
-}
-
-#[test]
-fn registry_names_are_unique_and_include_every_algorithm() {
+fn registry_names_are_unique_and_include_every_system() {
     for entry in registry::all() {
         let namesakes = registry::all().filter(|other| other.name() == entry.name());
         assert_eq!(namesakes.count(), 1, "{entry}");
@@ -386,9 +376,10 @@ fn registry_names_are_unique_and_include_every_algorithm() {
     }
     assert!(
         registry::all()
-            .filter_map(|entry| entry.algorithm())
-            .eq(Algorithm::all())
+            .filter_map(Descriptor::system)
+            .eq(System::ALL)
     );
+    assert!("maglef".parse::<Descriptor>().is_err());
 }
 
 #[test]
@@ -408,10 +399,9 @@ fn topology_agrees_with_bare_placement() {
         // Kafka needs these names.
         let node = |number: u8| WeightedNode::named(&number.to_string()).unwrap();
         let list: Vec<_> = (0..5).map(node).collect();
-        let mut topology =
-            Topology::with_placement(entry, list.iter().map(Into::into).collect()).unwrap();
+        let mut topology = Topology::new(entry, list.iter().map(Into::into).collect()).unwrap();
         let mut placement = entry.place(list).unwrap();
-        assert_eq!(topology.descriptor(), Some(entry));
+        assert_eq!(topology.algorithm(), Some(entry));
         for changed in [&mut topology as &mut dyn Placement, &mut *placement] {
             changed.add(node(5)).unwrap();
         }
@@ -440,7 +430,7 @@ fn constructors_reject_invalid_input() {
 
 #[test]
 fn boxed_copy_is_independent() {
-    let original = Algorithm::Ring.place(nodes(&[1])).unwrap();
+    let original = named("ring").place(nodes(&[1])).unwrap();
     let mut copy = original.boxed();
     copy.add(WeightedNode::named("new").unwrap()).unwrap();
     assert_eq!((original.nodes().len(), copy.nodes().len()), (1, 2));

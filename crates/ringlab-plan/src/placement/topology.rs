@@ -45,8 +45,8 @@ pub use super::import::Source;
 use self::router::{Graphite, RingRouter, Router};
 use self::settings::Settings;
 use super::nodes::Nodes;
-use super::registry::{Descriptor, Family};
-use super::{Algorithm, Placement, PlacementError, WeightedNode};
+use super::registry::{Descriptor, Family, Kind};
+use super::{Placement, PlacementError, WeightedNode};
 
 /// Any placement, Ringlab's or imported, with its nodes. Clones share the lookup tables.
 ///
@@ -104,17 +104,8 @@ impl Topology {
     /// # Errors
     ///
     /// See [`Placement::add`].
-    pub fn new(algorithm: Algorithm, nodes: Vec<Node>) -> Result<Self, PlacementError> {
-        Self::with_placement(algorithm.into(), nodes)
-    }
-
-    /// Like [`Self::new`], for any placement in the [registry](super::registry).
-    ///
-    /// # Errors
-    ///
-    /// See [`Placement::add`].
-    pub fn with_placement(placement: Descriptor, nodes: Vec<Node>) -> Result<Self, PlacementError> {
-        Self::build(nodes, |nodes| router::for_descriptor(placement, nodes))
+    pub fn new(algorithm: Descriptor, nodes: Vec<Node>) -> Result<Self, PlacementError> {
+        Self::build(nodes, |nodes| router::for_descriptor(algorithm, nodes))
     }
 
     /// Creates Ringlab's ring with `virtual_nodes` points per unit of weight.
@@ -212,7 +203,9 @@ impl Topology {
     pub(crate) fn notes(&self) -> Vec<String> {
         let mut notes = [self.warnings.clone(), self.router.notes()].concat();
         notes.extend(self.about_shared_processes());
-        if let Some(algorithm @ (Algorithm::Anchor | Algorithm::Partitions)) = self.algorithm() {
+        if let Some(algorithm) = self.algorithm()
+            && matches!(algorithm.kind(), Kind::Anchor | Kind::Partitions)
+        {
             notes.push(format!(
                 "The owners under {algorithm} depend on the order of past changes. These results hold \
                  only for a placement that was created with the listed nodes, in that order."
@@ -305,7 +298,7 @@ impl Topology {
                 node.weight = 1.0;
             }
         }
-        Self::with_placement(client, nodes)
+        Self::new(client, nodes)
     }
 
     /// Returns the copies in each datacenter that has some, if Cassandra places them by datacenter.
@@ -345,16 +338,10 @@ impl Topology {
         self.router.size()
     }
 
-    /// Returns the equivalent algorithm, unless the settings go beyond what one can express.
-    #[must_use]
-    pub fn algorithm(&self) -> Option<Algorithm> {
-        self.router.algorithm()
-    }
-
     /// Returns the registry's entry for the placement, unless its settings go beyond one.
     #[must_use]
-    pub fn descriptor(&self) -> Option<Descriptor> {
-        self.router.descriptor()
+    pub fn algorithm(&self) -> Option<Descriptor> {
+        self.router.algorithm()
     }
 
     /// Returns the nodes in index order. Removing a node shifts all later indices down.

@@ -30,7 +30,7 @@ pub(super) fn others(topology: &Topology) -> impl Iterator<Item = Descriptor> {
 pub(super) fn is_rival(placement: Descriptor, topology: &Topology) -> bool {
     topology.family() == Some(placement.family())
         && match placement.family() {
-            Family::Kafka => topology.descriptor().is_some(),
+            Family::Kafka => topology.algorithm().is_some(),
             Family::Graphite | Family::Library => true,
             Family::Memcached => topology.pool().is_none(),
             Family::General | Family::Proxy => false,

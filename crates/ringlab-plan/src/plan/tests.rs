@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use ringlab_core::keyspace::Load;
 
 use super::*;
-use crate::placement::Algorithm;
+use crate::placement::registry::{self, Descriptor, Family};
 use crate::placement::topology::{Edit, Node, ParseOptions, Topology};
 
 type Keys = Vec<(String, Load)>;

@@ -75,7 +75,7 @@ impl Vector {
 }
 
 fn assert_matches_vectors(system: System, vectors: &[Vector]) {
-    assert_entry_matches(Algorithm::Compatible(system).into(), vectors);
+    assert_entry_matches(system.into(), vectors);
 }
 
 fn assert_entry_matches(entry: registry::Descriptor, vectors: &[Vector]) {

@@ -12,8 +12,8 @@ use super::{KafkaCluster, KeyType, Node, Source, Topology, slips, unused};
 use crate::placement::import::{
     self, Balancing, ImportError, Imported, NamedConfig, NodeList, SlotMap,
 };
-use crate::placement::registry::{self, Descriptor, Family};
-use crate::placement::{Algorithm, CassandraStrategy, PlacementError, REDIS_SLOTS};
+use crate::placement::registry::{self, Descriptor, Family, Kind};
+use crate::placement::{CassandraStrategy, PlacementError, REDIS_SLOTS};
 
 /// What a file does not say, or what overrides it.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -28,10 +28,9 @@ pub struct ParseOptions {
     pub replicas: Option<usize>,
     /// The replication factors of Cassandra's `NetworkTopologyStrategy`.
     pub datacenters: Vec<(String, usize)>,
-    /// The algorithm for a node list. Defaults to Ringlab's ring.
-    pub algorithm: Option<Algorithm>,
-    /// Like `algorithm`, for any placement in the registry. It wins if both are set.
-    pub placement: Option<Descriptor>,
+    /// The algorithm for a node list, or the partitioner for a Kafka topic. Defaults to Ringlab's
+    /// ring, or to the Java client's partitioner.
+    pub algorithm: Option<Descriptor>,
     /// The type of Cassandra's partition key or Kafka's record key. Defaults to text.
     pub key_type: Option<KeyType>,
     /// The points per unit of weight, for a node list on Ringlab's ring.
@@ -56,7 +55,7 @@ pub struct Contents {
     pub datacenters: Vec<String>,
     /// Whether parsing requires a replication factor.
     pub needs_replicas: bool,
-    /// The values that [`ParseOptions::placement`] can take. Empty if the file defines its own.
+    /// The values that [`ParseOptions::algorithm`] can take. Empty if the file defines its own.
     pub placements: Vec<&'static str>,
     /// Examples of [`ParseOptions::key_type`], if the system has key types.
     pub key_types: Option<&'static str>,
@@ -264,8 +263,8 @@ impl Topology {
                  partitioner or key type applies"
             ));
         } else {
-            config.settings = Settings::Kafka(options.producer(options.chosen())?);
-            if options.chosen().is_none() && !lacks_topic {
+            config.settings = Settings::Kafka(options.producer(options.algorithm)?);
+            if options.algorithm.is_none() && !lacks_topic {
                 config
                     .warnings
                     .push("the producers choose the partitioner, and Java's is assumed".to_owned());
@@ -313,15 +312,15 @@ impl Topology {
 
     fn from_list(list: NodeList, options: &ParseOptions) -> Result<Self, TopologyError> {
         let placement = options
-            .chosen()
+            .algorithm
             .or(list.placement)
-            .unwrap_or(Algorithm::Ring.into());
+            .unwrap_or(Descriptor::RING);
         let nodes = list.nodes.clone();
         let topology = match (
-            placement.algorithm(),
+            placement.kind(),
             options.virtual_nodes.or(list.virtual_nodes),
         ) {
-            (Some(Algorithm::Ring), Some(count)) => Self::with_virtual_nodes(count, nodes),
+            (Kind::Ring, Some(count)) => Self::with_virtual_nodes(count, nodes),
             _ if options.virtual_nodes.is_some() => {
                 return Err(inapplicable(
                     "virtual_nodes",
@@ -332,14 +331,14 @@ impl Topology {
                 let kafka = options.producer(Some(placement))?;
                 Self::build(nodes, |nodes| kafka.build(nodes))
             }
-            _ => Self::with_placement(placement, nodes),
+            _ => Self::new(placement, nodes),
         };
         let topology = topology.map_err(|error| name_heaviest(error, &list.nodes))?;
         if options.key_type.is_some() && placement.family() != Family::Kafka {
             return Err(inapplicable("key_type", "a node list has no key types"));
         }
         let warnings = [
-            overridden("algorithm", list.placement, options.chosen()),
+            overridden("algorithm", list.placement, options.algorithm),
             overridden("replicas", list.replicas, options.replicas),
             overridden("virtual nodes", list.virtual_nodes, options.virtual_nodes),
             (list.virtual_nodes.is_some() && topology.ring().is_none())
@@ -385,10 +384,6 @@ fn overridden<T: PartialEq + Display>(
 }
 
 impl ParseOptions {
-    fn chosen(&self) -> Option<Descriptor> {
-        self.placement.or(self.algorithm.map(Descriptor::from))
-    }
-
     /// Returns the settings of a Kafka producer, which is Java's by default.
     fn producer(&self, partitioner: Option<Descriptor>) -> Result<Kafka, TopologyError> {
         let partitioner = partitioner.map_or_else(|| "kafka-java".parse(), Ok)?;
@@ -398,7 +393,7 @@ impl ParseOptions {
 
     /// Rejects options that would have no effect.
     fn check(&self, system: Source) -> Result<(), TopologyError> {
-        let is_foreign = self.chosen().is_some_and(|entry| !accepts(system, entry));
+        let is_foreign = self.algorithm.is_some_and(|entry| !accepts(system, entry));
         let (option, problem) = match system {
             Source::Redis | Source::Cassandra | Source::Nodes if self.pool.is_some() => {
                 ("pool", "has no pools")

@@ -36,10 +36,9 @@ use super::settings::Settings;
 use super::{
     Edit, Failover, Hashed, KeyType, Layout, Node, Profile, Unhashed, WeightRange, invalid,
 };
-use crate::placement::algorithm::VIRTUAL_NODES;
-use crate::placement::registry::{Descriptor, Family};
+use crate::placement::registry::{Descriptor, Family, Kind, VIRTUAL_NODES};
 use crate::placement::system::{Recipe, ketama, proxies};
-use crate::placement::{Algorithm, PlacementError, System, SystemTable, WeightedNode};
+use crate::placement::{PlacementError, SystemTable, WeightedNode};
 
 pub(crate) type Built = Result<Arc<dyn Router>, PlacementError>;
 
@@ -72,17 +71,12 @@ pub(crate) trait Router: Send + Sync {
         self.name().to_owned()
     }
 
-    fn algorithm(&self) -> Option<Algorithm> {
+    fn algorithm(&self) -> Option<Descriptor> {
         None
     }
 
-    /// Returns the registry's entry for this placement, if it has one.
-    fn descriptor(&self) -> Option<Descriptor> {
-        self.algorithm().map(Descriptor::from)
-    }
-
     fn family(&self) -> Option<Family> {
-        self.descriptor().map(Descriptor::family)
+        self.algorithm().map(Descriptor::family)
     }
 
     fn profile(&self) -> Profile {
@@ -98,7 +92,7 @@ pub(crate) trait Router: Send + Sync {
     }
 
     fn weights(&self) -> Option<WeightRange> {
-        self.descriptor()?.weights()
+        self.algorithm()?.weights()
     }
 
     fn failover(&self) -> Failover;
@@ -241,9 +235,9 @@ impl Proxy {
 
 /// Builds the router of a registered placement.
 pub(super) fn for_descriptor(descriptor: Descriptor, nodes: &[Node]) -> Built {
-    match descriptor.algorithm() {
-        Some(Algorithm::Ring) => RingRouter::build(VIRTUAL_NODES, Spread::Zones, nodes),
-        Some(Algorithm::Compatible(system)) => match system.recipe() {
+    match descriptor.kind() {
+        Kind::Ring => RingRouter::build(VIRTUAL_NODES, Spread::Zones, nodes),
+        Kind::System(system) => match system.recipe() {
             Recipe::Ring(_) => client::build(system, nodes),
             Recipe::Proxy(proxy) => proxy.build(nodes),
         },

@@ -5,7 +5,7 @@ use ringlab_core::ring::Spread;
 use super::router::{self, Built, Graphite, Kafka, Proxy, RingRouter, SlotRouter, TokenRouter};
 use super::{KeyType, Node, invalid};
 use crate::placement::registry::Descriptor;
-use crate::placement::{Algorithm, CassandraStrategy, REDIS_SLOTS};
+use crate::placement::{CassandraStrategy, REDIS_SLOTS};
 
 /// A system and its settings. Saved topologies store these types by their variant and field names,
 /// so a rename breaks them.
@@ -42,7 +42,7 @@ impl Settings {
                 spread,
             } => RingRouter::build(virtual_nodes, spread, nodes),
             Self::BoundedLoads { factor } => {
-                router::for_descriptor(Algorithm::BoundedLoads { factor }.into(), nodes)
+                router::for_descriptor(Descriptor::bounded_loads(factor), nodes)
             }
             Self::Registered(name) => router::for_descriptor(name.parse::<Descriptor>()?, nodes),
             Self::Proxy(proxy) => proxy.build(nodes),

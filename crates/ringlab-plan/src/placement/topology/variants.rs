@@ -3,9 +3,9 @@
 use super::Topology;
 use super::router::{HaproxyHash, NginxMethod, Proxy};
 use super::settings::Settings;
+use crate::placement::PlacementError;
 use crate::placement::registry::Descriptor;
 use crate::placement::system::Recipe;
-use crate::placement::{Algorithm, PlacementError};
 
 impl Topology {
     /// Returns the setting that gives a proxy its usual consistent hash, if it has another.
@@ -33,10 +33,7 @@ impl Topology {
         &self,
         placement: Descriptor,
     ) -> Option<Result<Self, PlacementError>> {
-        let Some(Algorithm::Compatible(system)) = placement.algorithm() else {
-            return None;
-        };
-        let Recipe::Proxy(wanted) = system.recipe() else {
+        let Recipe::Proxy(wanted) = placement.system()?.recipe() else {
             return None;
         };
         let mut proxy = self.proxy()?;

@@ -6,7 +6,7 @@ use ringlab_core::ring::hash::token;
 use super::{Contender, KeyTrace};
 use crate::placement::registry::{Descriptor, Family};
 use crate::placement::topology::{Node, Topology};
-use crate::placement::{Algorithm, Placement, PlacementError, WeightedNode};
+use crate::placement::{Placement, PlacementError, WeightedNode};
 use crate::plan::analysis::{Context, STEP_KEYS};
 use crate::plan::diff::match_nodes;
 use crate::plan::format::percent;
@@ -79,11 +79,11 @@ impl Trial {
             return Ok(Self::new(contender, old.into(), new.into()));
         }
         let (old, new) = (members(before, before), members(after, before));
-        if algorithm.algorithm() == Some(Algorithm::Ring) {
+        if algorithm == Descriptor::RING {
             return Ok(Self::new(
                 contender,
-                Topology::with_placement(algorithm, old)?.into(),
-                Topology::with_placement(algorithm, new)?.into(),
+                Topology::new(algorithm, old)?.into(),
+                Topology::new(algorithm, new)?.into(),
             ));
         }
         let is_whole = |scale: &u32| {

@@ -5,6 +5,12 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
 
+fn general_purpose_count() -> usize {
+    registry::all()
+        .filter(|entry| entry.family() == Family::General)
+        .count()
+}
+
 #[test]
 fn each_algorithm_and_the_band_match_a_count() {
     let (keys, change) = (keys(1_000), Change::Edits(vec![add()]));
@@ -12,7 +18,7 @@ fn each_algorithm_and_the_band_match_a_count() {
         compare(&cluster("nginx"), &change, &Options::default()),
         &keys,
     );
-    assert_eq!(report.contenders.len(), 1 + Algorithm::OWN.len());
+    assert_eq!(report.contenders.len(), 1 + general_purpose_count());
     for row in &report.contenders {
         if row.name == "bounded-loads" {
             assert!(row.peak_before.unwrap() <= 1.25);
@@ -89,7 +95,7 @@ fn lists_the_current_algorithm_once_and_does_not_recommend_modulo() {
     };
     assert_eq!(
         compared(Options::default()).contenders.len(),
-        Algorithm::OWN.len()
+        general_purpose_count()
     );
     let report = compared(Options {
         algorithms: vec!["modulo".into()],
@@ -127,13 +133,13 @@ fn the_dashboard_adds_the_default_ring_and_says_when_it_is_enough() {
     assert_eq!(few.recommended.as_deref(), Some("ring"));
     assert_eq!(few.summary.matches(['%', '×']).count(), 1, "only the ideal");
 
-    assert_eq!(default.contenders.len(), Algorithm::OWN.len());
+    assert_eq!(default.contenders.len(), general_purpose_count());
     assert!(
         default.summary.contains("has enough virtual nodes"),
         "{}",
         default.summary
     );
-    assert_eq!(compared(1, false).contenders.len(), Algorithm::OWN.len());
+    assert_eq!(compared(1, false).contenders.len(), general_purpose_count());
 }
 
 #[test]

@@ -47,7 +47,9 @@ fn checked_plan(before: &Topology, change: &Change, options: &Options) -> Plan {
 #[test]
 #[ignore = "nightly: long campaign"]
 fn every_placement_matches_a_count() {
-    let all = Algorithm::all().map(|algorithm| Topology::new(algorithm, nodes(5)).unwrap());
+    let all = registry::all()
+        .filter(|entry| entry.family() == Family::General || entry.system().is_some());
+    let all = all.map(|algorithm| Topology::new(algorithm, nodes(5)).unwrap());
     for before in all.chain([replicated()]) {
         let change = Change::Edits(vec![Edit::Remove("192.0.2.5:80".into()), add()]);
         let plan = checked_plan(&before, &change, &Options::default());
@@ -142,7 +144,7 @@ fn a_new_address_moves_the_keys_even_if_the_name_stays() {
             address: Some(address.into()),
             ..Node::new("cache")
         };
-        Topology::new(Algorithm::Ring, vec![node]).unwrap()
+        Topology::new(Descriptor::RING, vec![node]).unwrap()
     };
     let plan = run(
         plan(

@@ -7,7 +7,7 @@ use super::*;
 
 #[test]
 fn reports_escape_keys() {
-    let topology = Topology::new(Algorithm::Ring, vec![Node::new("@a")]).unwrap();
+    let topology = Topology::new(Descriptor::RING, vec![Node::new("@a")]).unwrap();
     let document = locate(&topology, [&b"=1,\"2\""[..], b"<b>|\x1b\xff"]).document();
     assert_eq!(
         document.csv(),
@@ -28,7 +28,7 @@ fn reports_escape_keys() {
 #[test]
 fn a_key_list_says_when_it_is_not_exact() {
     let [a, b] =
-        ["a", "b"].map(|name| Topology::new(Algorithm::Ring, vec![Node::new(name)]).unwrap());
+        ["a", "b"].map(|name| Topology::new(Descriptor::RING, vec![Node::new(name)]).unwrap());
     for (format, key, line, is_exact) in [
         (
             MoveFormat::JsonLines,

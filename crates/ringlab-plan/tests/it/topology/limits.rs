@@ -141,7 +141,7 @@ fn too_many_points_name_the_heaviest_node() {
     let mut refusals = 0;
     for placement in registry::all() {
         let mut options = ParseOptions::default();
-        options.placement = Some(placement);
+        options.algorithm = Some(placement);
         options.virtual_nodes = (placement.name() == "ring").then_some(4_096);
         for weight in ["50", "20000000"] {
             let list = format!("b:81 {weight}\nc:81 {weight}\n");

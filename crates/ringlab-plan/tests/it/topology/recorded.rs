@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use ringlab_plan::placement::Placement;
 use serde_json::{Value, from_str, from_value};
 
 use super::*;

@@ -1,7 +1,8 @@
 //! Settings, node lists and refusals that need no recorded answers.
 
+use ringlab_plan::placement::registry::Descriptor;
 use ringlab_plan::placement::topology::Node;
-use ringlab_plan::placement::{Algorithm, System, TableSize, WeightedNode};
+use ringlab_plan::placement::{System, TableSize, WeightedNode};
 
 use super::*;
 
@@ -47,7 +48,7 @@ fn envoy_clusters_match_their_algorithms() {
     ] {
         let nodes = [("10.0.0.1:80", 1), ("[::1]:80", 3)]
             .map(|(name, weight)| WeightedNode::with_weight(name, weight).unwrap());
-        let expected = Algorithm::Compatible(system).place(nodes.into()).unwrap();
+        let expected = Descriptor::from(system).place(nodes.into()).unwrap();
         let topology = parse(&text).unwrap();
         assert!((0..=255).all(|key| topology.owner(&[key]) == expected.primary(&[key])));
     }

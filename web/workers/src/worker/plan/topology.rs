@@ -105,7 +105,7 @@ pub(super) fn open(
         .algorithm
         .as_ref()
         .filter(|name| choices.algorithms.contains(name));
-    options.placement = algorithm.map(|name| name.parse()).transpose()?;
+    options.algorithm = algorithm.map(|name| name.parse()).transpose()?;
     if choices.key_types.is_some() && !config.key_type.trim().is_empty() {
         options.key_type = Some(config.key_type.parse()?);
     }

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use super::super::{Edit, Failover, Layout, Node};
 use super::{Built, Router, Settings, require_active};
-use crate::placement::{Algorithm, Continuum, System, SystemTable, Table};
+use crate::placement::registry::Descriptor;
+use crate::placement::{Continuum, System, SystemTable, Table};
 
 struct Client {
     system: System,
@@ -25,8 +26,8 @@ impl Router for Client {
         self.system.name()
     }
 
-    fn algorithm(&self) -> Option<Algorithm> {
-        Some(Algorithm::Compatible(self.system))
+    fn algorithm(&self) -> Option<Descriptor> {
+        Some(self.system.into())
     }
 
     fn failover(&self) -> Failover {

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use super::super::{Edit, Failover, Layout, Node, Role, Unhashed, WeightRange};
 use super::table::{Shape, Table};
 use super::{Built, KeyPart, Proxy, Router, Settings, select};
+use crate::placement::registry::Descriptor;
 use crate::placement::system::envoy::{EnvoyMaglevTable, RING_MAX, ring_hash};
 use crate::placement::system::hashes::{murmur2_64, xxh64};
-use crate::placement::{Algorithm, PlacementError, System, SystemTable, TableSize, WeightedNode};
+use crate::placement::{PlacementError, System, SystemTable, TableSize, WeightedNode};
 
 #[derive(Clone)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
@@ -131,8 +132,8 @@ impl Router for Cluster {
         }
     }
 
-    fn algorithm(&self) -> Option<Algorithm> {
-        self.settings.system().map(Algorithm::Compatible)
+    fn algorithm(&self) -> Option<Descriptor> {
+        self.settings.system().map(Descriptor::from)
     }
 
     fn weights(&self) -> Option<WeightRange> {

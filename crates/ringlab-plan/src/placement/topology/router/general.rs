@@ -8,10 +8,9 @@ use ringlab_core::ring::hash::token;
 use super::super::layout::entry_position;
 use super::super::{Edit, Failover, Layout, LayoutKind, Node};
 use super::{Altered, Built, Router, Settings, require_active};
-use crate::placement::algorithm::{PARTITIONS, VIRTUAL_NODES};
-use crate::placement::registry::Descriptor;
+use crate::placement::registry::{Descriptor, Kind, PARTITIONS, VIRTUAL_NODES};
 use crate::placement::system::memcached::dalli_key;
-use crate::placement::{Algorithm, Maglev, Partitions, Placement};
+use crate::placement::{Maglev, Partitions, Placement};
 
 #[derive(Clone)]
 struct General {
@@ -34,9 +33,9 @@ pub(super) fn build(descriptor: Descriptor, nodes: &[Node]) -> Built {
         .iter()
         .map(Node::weighted)
         .collect::<Result<Vec<_>, _>>()?;
-    let state = match descriptor.algorithm() {
-        Some(Algorithm::Partitions) => State::Partitions(Partitions::new(PARTITIONS, nodes)?),
-        Some(Algorithm::Maglev) => State::Maglev(Maglev::new(nodes)?),
+    let state = match descriptor.kind() {
+        Kind::Partitions => State::Partitions(Partitions::new(PARTITIONS, nodes)?),
+        Kind::Maglev => State::Maglev(Maglev::new(nodes)?),
         _ => State::Other(descriptor.place(nodes)?),
     };
     Ok(Arc::new(General {
@@ -77,11 +76,7 @@ impl Router for General {
         self.descriptor.name()
     }
 
-    fn algorithm(&self) -> Option<Algorithm> {
-        self.descriptor.algorithm()
-    }
-
-    fn descriptor(&self) -> Option<Descriptor> {
+    fn algorithm(&self) -> Option<Descriptor> {
         Some(self.descriptor)
     }
 
@@ -116,16 +111,16 @@ impl Router for General {
             .iter()
             .map(|node| node.weight as usize)
             .fold(0, usize::saturating_add);
-        match self.algorithm() {
-            Some(Algorithm::MultiProbe) => weight,
-            Some(Algorithm::BoundedLoads { .. }) => weight.saturating_mul(VIRTUAL_NODES as usize),
+        match self.descriptor.kind() {
+            Kind::MultiProbe => weight,
+            Kind::BoundedLoads { .. } => weight.saturating_mul(VIRTUAL_NODES as usize),
             _ => 0,
         }
     }
 
     fn layout(&self) -> Option<Layout> {
         let kind = LayoutKind::Buckets;
-        if self.algorithm() == Some(Algorithm::Modulo) {
+        if matches!(self.descriptor.kind(), Kind::Modulo) {
             return Some(Layout::table(kind, self.placement().nodes().len(), Some));
         }
         let owners = self.table()?;
@@ -135,7 +130,7 @@ impl Router for General {
     }
 
     fn position(&self, key: &[u8]) -> Option<u64> {
-        if self.algorithm() == Some(Algorithm::Modulo) {
+        if matches!(self.descriptor.kind(), Kind::Modulo) {
             return Some(entry_position(
                 self.owner(key)?,
                 self.placement().nodes().len(),
@@ -145,9 +140,9 @@ impl Router for General {
     }
 
     fn settings(&self) -> Option<Settings> {
-        match self.algorithm() {
-            Some(Algorithm::Anchor | Algorithm::Partitions) if self.is_edited => None,
-            Some(Algorithm::BoundedLoads { factor }) => Some(Settings::BoundedLoads { factor }),
+        match self.descriptor.kind() {
+            Kind::Anchor | Kind::Partitions if self.is_edited => None,
+            Kind::BoundedLoads { factor } => Some(Settings::BoundedLoads { factor }),
             _ => Some(Settings::Registered(self.name().to_owned())),
         }
     }

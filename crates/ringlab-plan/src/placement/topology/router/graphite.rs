@@ -195,7 +195,7 @@ impl Router for Cluster {
         )
     }
 
-    fn descriptor(&self) -> Option<Descriptor> {
+    fn algorithm(&self) -> Option<Descriptor> {
         self.name().parse().ok()
     }
 

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use super::super::{Edit, Failover, Layout, Node, Unhashed, WeightRange, invalid};
 use super::table::{Shape, Table};
 use super::{Built, Case, KeyPart, Proxy, Router, Settings};
+use crate::placement::registry::Descriptor;
 use crate::placement::system::{HAPROXY_WEIGHT_MAX, hashes, proxies, total_weight};
-use crate::placement::{Algorithm, Continuum, PlacementError, System, WeightedNode};
+use crate::placement::{Continuum, PlacementError, System, WeightedNode};
 
 /// Filling a map visits every server for every entry. This bounds the product.
 const MAP_STEPS_MAX: u64 = 1 << 28;
@@ -223,8 +224,8 @@ impl Router for Backend {
         format!("HAProxy ({method}, {}{modifier})", hash.name())
     }
 
-    fn algorithm(&self) -> Option<Algorithm> {
-        self.settings.system().map(Algorithm::Compatible)
+    fn algorithm(&self) -> Option<Descriptor> {
+        self.settings.system().map(Descriptor::from)
     }
 
     fn weights(&self) -> Option<WeightRange> {

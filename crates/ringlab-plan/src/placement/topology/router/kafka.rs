@@ -119,7 +119,7 @@ impl Router for Topic {
         )
     }
 
-    fn descriptor(&self) -> Option<Descriptor> {
+    fn algorithm(&self) -> Option<Descriptor> {
         self.name().parse().ok()
     }
 

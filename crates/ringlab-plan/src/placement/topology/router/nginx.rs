@@ -8,9 +8,10 @@ use super::super::{Edit, Failover, Layout, Node, Role, Unhashed, WeightRange};
 use super::table::{Shape, Table};
 use super::{Built, KeyPart, Proxy, Router, Settings, select};
 use crate::placement::distinct::first_distinct;
+use crate::placement::registry::Descriptor;
 use crate::placement::system::hashes::{CRC32, crc32};
 use crate::placement::system::proxies;
-use crate::placement::{Algorithm, PlacementError, System};
+use crate::placement::{PlacementError, System};
 
 /// The number of hashes that nginx tries before it falls back to round robin.
 const ATTEMPTS: u8 = 21;
@@ -152,8 +153,8 @@ impl Router for Upstream {
         format!("nginx ({method})")
     }
 
-    fn algorithm(&self) -> Option<Algorithm> {
-        self.settings.system().map(Algorithm::Compatible)
+    fn algorithm(&self) -> Option<Descriptor> {
+        self.settings.system().map(Descriptor::from)
     }
 
     fn weights(&self) -> Option<WeightRange> {

@@ -7,8 +7,9 @@ use ringlab_core::ring::{NodeId, NodeSpec, Replication, Ring, Spread, Weight};
 
 use super::super::{Edit, Failover, Layout, Node};
 use super::{Built, Router, Settings, fill, require_active};
+use crate::placement::PlacementError;
 use crate::placement::distinct::first_distinct;
-use crate::placement::{Algorithm, PlacementError};
+use crate::placement::registry::Descriptor;
 
 pub(crate) struct RingRouter {
     /// Node ids equal node indices.
@@ -55,7 +56,7 @@ fn ring_of(virtual_nodes: u32, nodes: &[Node]) -> Result<Ring, PlacementError> {
 
 impl Router for RingRouter {
     fn name(&self) -> &'static str {
-        Algorithm::Ring.name()
+        Descriptor::RING.name()
     }
 
     fn description(&self) -> String {
@@ -65,8 +66,8 @@ impl Router for RingRouter {
         }
     }
 
-    fn algorithm(&self) -> Option<Algorithm> {
-        Some(Algorithm::Ring)
+    fn algorithm(&self) -> Option<Descriptor> {
+        Some(Descriptor::RING)
     }
 
     fn failover(&self) -> Failover {

@@ -7,9 +7,10 @@ use super::table::{Shape, Table};
 use super::{Built, Proxy, Router, Settings, require_active, select};
 use crate::placement::redis::hash_tag;
 
+use crate::placement::registry::Descriptor;
 use crate::placement::system::hashkit::KeyHash;
 use crate::placement::system::ketama::{self, without_default_port};
-use crate::placement::{Algorithm, Continuum, PlacementError, System, WeightedNode};
+use crate::placement::{Continuum, PlacementError, System, WeightedNode};
 
 #[derive(Clone, Copy)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
@@ -129,8 +130,8 @@ impl Router for Pool {
         )
     }
 
-    fn algorithm(&self) -> Option<Algorithm> {
-        self.settings.system().map(Algorithm::Compatible)
+    fn algorithm(&self) -> Option<Descriptor> {
+        self.settings.system().map(Descriptor::from)
     }
 
     fn weights(&self) -> Option<WeightRange> {
