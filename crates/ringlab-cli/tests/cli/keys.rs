@@ -1,8 +1,6 @@
 //! Expiry, conditions, listed keys and batches on the command line.
 
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpListener;
-use std::thread;
+use std::io::BufRead;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use ringlab_testkit::free_port;
@@ -49,48 +47,6 @@ fn expiry_and_conditions_work_on_any_key() {
     wait_until("the value expires", || {
         server.run(&["get", "brief"], b"").status.code() == Some(3)
     });
-}
-
-/// Deletes `key` on a server that gives these statuses and bodies, and returns its request lines.
-fn delete_on_old_server<const N: usize>(
-    key: &str,
-    responses: [(u16, &'static str); N],
-) -> [String; N] {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let mut cli = Server::new(&[]);
-    cli.url = listener.local_addr().unwrap().to_string();
-    let old_server = thread::spawn(move || {
-        responses.map(|(status, body)| {
-            let mut stream = BufReader::new(listener.accept().unwrap().0);
-            let mut request = String::new();
-            stream.read_line(&mut request).unwrap();
-            let response = format!(
-                "HTTP/1.1 {status} \r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}",
-                body.len()
-            );
-            stream.get_mut().write_all(response.as_bytes()).unwrap();
-            stream.read_to_end(&mut Vec::new()).ok();
-            request.replace(" HTTP/1.1\r\n", "")
-        })
-    });
-    cli.ok(&["delete", key]);
-    old_server.join().unwrap()
-}
-
-#[test]
-fn an_older_server_gets_each_write_as_a_batch_or_else_by_its_path() {
-    let no_post = (
-        405,
-        r#"{"error":{"code":"method_not_allowed","message":""}}"#,
-    );
-    let deleted = (200, r#"{"results":[{"status":204}]}"#);
-    assert_eq!(
-        delete_on_old_server("..", [no_post, deleted]),
-        ["POST /v1/keys?op=delete&key=..", "POST /v1/batch"]
-    );
-    let no_batches = (404, r#"{"error":{"code":"not_found","message":""}}"#);
-    let [.., last] = delete_on_old_server("a b", [no_post, no_batches, (204, "")]);
-    assert_eq!(last, "DELETE /v1/keys/a%20b");
 }
 
 #[test]

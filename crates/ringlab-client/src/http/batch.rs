@@ -156,7 +156,7 @@ impl Client {
 }
 
 /// Returns the indexes of the gets that did not fit in a response, and of the later operations on
-/// their keys. A key is left out if one of those has run, as it does on a server of an older release.
+/// their keys. A key is left out if one of those may have run, so that no write is repeated.
 fn deferred(operations: &[Operation], results: &[OperationResult]) -> Vec<usize> {
     let mut by_key = BTreeMap::<_, Vec<usize>>::new();
     for (index, (operation, result)) in operations.iter().zip(results).enumerate() {

@@ -6,7 +6,7 @@
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde::Deserialize;
 
-use super::{Client, Method, Request, Response, StatusCode, encode_key, failure, read_json};
+use super::{Client, Method, Request, Response, StatusCode, failure, read_json};
 use crate::{ApiError, Batch, Operation, OperationKind, OperationResult, Sibling};
 
 const CONTEXT: &str = "ringlab-context";
@@ -108,13 +108,9 @@ impl Client {
     /// Fails if the server refuses the request or does not answer.
     pub fn get(&self, key: impl AsRef<[u8]>, quorum: Quorum) -> Result<Versions, ApiError> {
         let key = non_empty(key.as_ref())?;
-        let plain = str::from_utf8(key).ok().filter(|key| is_safe_in_path(key));
-        if plain.is_none()
-            && let Some(result) = self.run_as_batch(Operation::get(key), quorum)?
-        {
-            return Versions::from_result(result);
-        }
-        let path = plain.map_or_else(|| encode_key(key), str::to_owned);
+        let Some(path) = str::from_utf8(key).ok().filter(|key| is_safe_in_path(key)) else {
+            return Versions::from_result(self.run_as_batch(Operation::get(key), quorum)?);
+        };
         let request = self.request(Method::GET, &format!("/v1/keys/{path}"));
         let request = request.quorum(quorum);
         let mut response = request.send_unchecked()?;
@@ -179,26 +175,16 @@ impl Client {
         if let Some(written) = self.post_write(&operation, body, options.quorum)? {
             return Ok(written);
         }
-        let mut batched = operation.clone();
-        batched.value = value.as_ref().map(|value| BASE64_STANDARD.encode(value));
-        if let Some(result) = self.run_as_batch(batched, options.quorum)? {
-            return Ok(Written {
-                context: result.context,
-                etag: result.etag,
-            });
-        }
-        // A server without batches takes a write only with its key in the path.
-        let method = if value.is_some() {
-            Method::PUT
-        } else {
-            Method::DELETE
-        };
-        let request = self.request(method, &format!("/v1/keys/{}", operation.key));
-        send_write(request, &operation, body, options.quorum)
+        operation.value = value.map(|value| BASE64_STANDARD.encode(value));
+        let result = self.run_as_batch(operation, options.quorum)?;
+        Ok(Written {
+            context: result.context,
+            etag: result.etag,
+        })
     }
 
     /// Sends a write with `body` in place of its value. Returns `None` if only a batch can carry it,
-    /// because its key is too long or the server is of an older release.
+    /// because its key is too long.
     pub(super) fn post_write(
         &self,
         write: &Operation,
@@ -209,52 +195,36 @@ impl Client {
             return Ok(None);
         }
         let is_put = write.op == OperationKind::Put;
-        let request = self
+        let content_type = write.content_type.as_deref().unwrap_or(DEFAULT_TYPE);
+        let response = self
             .request(Method::POST, "/v1/keys")
             .query("op", Some(if is_put { "put" } else { "delete" }))
-            .query("key", Some(&write.key));
-        match send_write(request, write, body, quorum) {
-            Err(error) if error.code == "method_not_allowed" => Ok(None),
-            written => written.map(Some),
-        }
+            .query("key", Some(&write.key))
+            .query("ttl", write.ttl)
+            .query("expires_at_ms", write.expires_at_ms)
+            .quorum(quorum)
+            .header(CONTEXT, write.context.clone())
+            .header("if-match", write.if_match.clone())
+            .header("if-none-match", write.if_none_match.clone())
+            .body(content_type, body.to_vec())
+            .send()?;
+        Ok(Some(Written {
+            context: header(&response, CONTEXT),
+            etag: etag(&response),
+        }))
     }
 
-    /// Runs one operation as a batch. Returns `None` if the server is too old to have batches.
     fn run_as_batch(
         &self,
         operation: Operation,
         quorum: Quorum,
-    ) -> Result<Option<OperationResult>, ApiError> {
+    ) -> Result<OperationResult, ApiError> {
         let operations = vec![operation];
-        let mut result = match self.post_batch(&Batch { operations }, quorum) {
-            Err(error) if error.code == "not_found" => return Ok(None),
-            results => results?.swap_remove(0),
-        };
-        result.error.take().map_or(Ok(Some(result)), Err)
+        let mut result = self
+            .post_batch(&Batch { operations }, quorum)?
+            .swap_remove(0);
+        result.error.take().map_or(Ok(result), Err)
     }
-}
-
-/// Adds the options of `write` and its `body` to a request that names the key, and sends it.
-fn send_write(
-    request: Request<'_>,
-    write: &Operation,
-    body: &[u8],
-    quorum: Quorum,
-) -> Result<Written, ApiError> {
-    let content_type = write.content_type.as_deref().unwrap_or(DEFAULT_TYPE);
-    let response = request
-        .query("ttl", write.ttl)
-        .query("expires_at_ms", write.expires_at_ms)
-        .quorum(quorum)
-        .header(CONTEXT, write.context.clone())
-        .header("if-match", write.if_match.clone())
-        .header("if-none-match", write.if_none_match.clone())
-        .body(content_type, body.to_vec())
-        .send()?;
-    Ok(Written {
-        context: header(&response, CONTEXT),
-        etag: etag(&response),
-    })
 }
 
 impl Versions {

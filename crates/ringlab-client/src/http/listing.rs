@@ -143,7 +143,7 @@ impl Pages<'_> {
         }
     }
 
-    /// Returns whether to start again in any order: on an older server, or over a gateway's limit.
+    /// Returns whether to start again in any order, because a gateway has too many keys to sort.
     fn can_do_without_order(&self, error: &ApiError) -> bool {
         let ListOptions {
             start,
@@ -153,7 +153,7 @@ impl Pages<'_> {
             ..
         } = &self.options;
         let needs_order = start.is_some() || end.is_some() || *reverse || limit.is_some();
-        !self.is_unordered && !needs_order && matches!(&*error.code, "unsupported" | "bad_request")
+        !self.is_unordered && !needs_order && error.code == "unsupported"
     }
 
     fn fetch(&mut self) -> Result<(), ApiError> {
