@@ -64,15 +64,9 @@ pub enum ImportError {
     /// The file has no rows.
     #[error("the file has no rows")]
     Empty,
-    /// Never returned: UTF-16 is supported.
-    #[error("the file is UTF-16; save it as UTF-8")]
-    Utf16,
     /// The file appears to be binary.
     #[error("the file is not text; save it as CSV, or unpack it")]
     NotText,
-    /// Never returned: JSON arrays are supported.
-    #[error("the file is a JSON array; write one object per line (jq -c '.[]')")]
-    JsonArray,
     /// The gzip data is truncated or its final checksum is wrong. The decoder does not distinguish
     /// the two.
     #[error("the gzip data is cut off, or its checksum wrong, after byte {at}")]
