@@ -6,6 +6,8 @@ use std::fmt;
 use std::net::{IpAddr, Ipv4Addr};
 use std::str::FromStr;
 
+use time::{Date, Time, UtcDateTime};
+
 use super::invalid;
 use crate::placement::PlacementError;
 
@@ -235,46 +237,37 @@ fn inet(text: &str) -> Option<Vec<u8>> {
 }
 
 /// Parses `YYYY-MM-DD` as days since 1970.
-fn days(date: &str) -> Option<i64> {
-    let mut parts = date.split('-');
-    let mut part = |digits| {
-        Some(i64::from(
-            parts
-                .next()
-                .filter(|part| part.len() == digits)?
-                .parse::<u16>()
-                .ok()?,
-        ))
-    };
-    let (year, month, day) = (part(4)?, part(2)?, part(2)?);
-    // In a year that starts in March, the leap day comes last.
-    let first_of = |month: i64| {
-        let (year, month) = (
-            year + (month - 3).div_euclid(12),
-            (month - 3).rem_euclid(12),
-        );
-        365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 - 719_468
-    };
-    let is_valid =
-        (1..=12).contains(&month) && (1..=first_of(month + 1) - first_of(month)).contains(&day);
-    (is_valid && date.len() == 10).then(|| first_of(month) + day - 1)
+fn days(text: &str) -> Option<i64> {
+    let epoch = UtcDateTime::UNIX_EPOCH.date();
+    Some((date(text)?.to_julian_day() - epoch.to_julian_day()).into())
+}
+
+fn date(text: &str) -> Option<Date> {
+    if !text.split('-').map(str::len).eq([4, 2, 2]) {
+        return None;
+    }
+    let month = text[5..7].parse::<u8>().ok()?.try_into().ok()?;
+    Date::from_calendar_date(text[..4].parse().ok()?, month, text[8..].parse().ok()?).ok()
+}
+
+/// Parses `HH[:MM[:SS]]`, in which the colons are optional.
+fn clock(text: &str) -> Option<Time> {
+    let digits = format!("{:0<6}", text.replace(':', ""));
+    let part = |at: usize| digits.get(at..at + 2)?.parse().ok();
+    Time::from_hms(part(0)?, part(2)?, part(4)?)
+        .ok()
+        .filter(|_| digits.len() == 6)
 }
 
 /// Parses `YYYY-MM-DD HH:MM[:SS[.fff]]` and an offset. Without one, the instant is unknown.
 fn milliseconds(timestamp: &str) -> Option<i64> {
-    let (date, rest) = timestamp.split_once([' ', 'T'])?;
+    let (day, rest) = timestamp.split_once([' ', 'T'])?;
     let (time, zone) = rest.split_at(rest.find(['Z', '+', '-'])?);
-    let (clock, fraction) = time.split_once('.').unwrap_or((time, ""));
-    let seconds = |text: &str| {
-        let digits = format!("{:0<6}", text.replace(':', ""));
-        let number = i64::from(digits.parse::<u32>().ok().filter(|_| digits.len() == 6)?);
-        let (hours, minutes, seconds) = (number / 10_000, number / 100 % 100, number % 100);
-        (hours < 24 && minutes < 60 && seconds < 60)
-            .then_some(3_600 * hours + 60 * minutes + seconds)
-    };
-    let offset = seconds(&zone[1..])? * if zone.starts_with('-') { -1 } else { 1 };
+    let (time, fraction) = time.split_once('.').unwrap_or((time, ""));
+    let sign = if zone.starts_with('-') { -1 } else { 1 };
+    let offset = sign * (clock(&zone[1..])? - Time::MIDNIGHT).whole_seconds();
+    let seconds = UtcDateTime::new(date(day)?, clock(time)?).unix_timestamp() - offset;
     let fraction: u16 = format!("{fraction:0<3.3}").parse().ok()?;
-    let is_padded = clock.split(':').all(|part| part.len() == 2);
-    is_padded
-        .then_some(1_000 * (86_400 * days(date)? + seconds(clock)? - offset) + i64::from(fraction))
+    let is_padded = time.split(':').all(|part| part.len() == 2);
+    is_padded.then_some(1_000 * seconds + i64::from(fraction))
 }
