@@ -18,7 +18,6 @@ mod completions;
 mod man;
 mod address;
 mod signals;
-mod log;
 mod connection;
 mod output;
 

@@ -5,7 +5,6 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::pin::pin;
-use std::sync::Arc;
 use std::time::Duration;
 use std::{env, process, thread};
 
@@ -15,11 +14,15 @@ use clap::{ArgGroup, Args, value_parser};
 use ringlab_server::{Certificate, Config, Peering, Server, Tls};
 use rustix::process::Signal;
 use tokio::signal::unix::{self, SignalKind, signal};
+use tracing_appender::non_blocking::NonBlockingBuilder;
 use tracing_subscriber::filter::LevelFilter;
 
 use crate::address::resolve;
-use crate::log::Log;
+use crate::output::escape;
 use crate::signals::stop_signals;
+
+/// The backlog at which further lines of the log are dropped.
+const LOG_BACKLOG_LINES_MAX: usize = 10_000;
 
 #[derive(Args)]
 pub(crate) struct Serve {
@@ -172,20 +175,26 @@ struct Limits {
 
 impl Serve {
     pub(crate) fn run(self) -> Result<()> {
-        let log = Log::start().context("cannot start the log's thread")?;
+        // The log has a thread of its own, so that a reader that stalls cannot stop a node.
+        let (mut log, flush) = NonBlockingBuilder::default()
+            .buffered_lines_limit(LOG_BACKLOG_LINES_MAX)
+            .finish(io::stderr());
         tracing_subscriber::fmt()
             .with_max_level(self.log)
             .with_target(false)
             .with_writer(log.clone())
             .init();
         let runtime = tokio::runtime::Runtime::new().context("cannot start the async runtime")?;
-        let result = runtime.block_on(serve(self.into_config()?, log.clone()));
+        let result = runtime.block_on(serve(self.into_config()?));
         runtime.shutdown_background();
-        if !log.drain() && result.is_err() {
-            // Printing the error would wait for the same reader.
+        if let Err(error) = result {
+            // Printing the error directly would wait for such a reader.
+            let line = escape(&format!("error: {error:#}"));
+            log.write_all(format!("{line}\n").as_bytes())?;
+            drop(flush);
             process::exit(1);
         }
-        result
+        Ok(())
     }
 
     fn into_config(self) -> Result<Config> {
@@ -255,7 +264,7 @@ impl Peers {
     }
 }
 
-async fn serve(config: Config, log: Arc<Log>) -> Result<()> {
+async fn serve(config: Config) -> Result<()> {
     // With a handler, exceeding `ulimit -f` fails the write instead of killing the process.
     let _file_size = signal(SignalKind::from_raw(Signal::XFSZ.as_raw()))?;
     let hangups = signal(SignalKind::hangup())?;
@@ -268,10 +277,7 @@ async fn serve(config: Config, log: Arc<Log>) -> Result<()> {
     tokio::spawn(reload_on(hangups, server.certificate()));
     // Scripts read this line to learn the port. The server runs even if nobody does.
     let url = server.url();
-    thread::Builder::new().spawn(move || {
-        log.drain();
-        writeln!(io::stdout(), "listening on {url}").ok();
-    })?;
+    thread::Builder::new().spawn(move || writeln!(io::stdout(), "listening on {url}"))?;
     tokio::select! {
         () = server.run(graceful) => Ok(()),
         () = forced => bail!("stopped by a second signal; acknowledged writes are on disk"),

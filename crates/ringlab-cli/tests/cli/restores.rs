@@ -41,7 +41,9 @@ fn a_cluster_that_is_restored_whole_continues_from_the_snapshot() {
         server.stop();
         server.shell(block(OPERATIONS, "tar -xpf"));
         server.restart();
-        assert!(server.log().contains("every node was restored"));
+        wait_until("the log says so", || {
+            server.log().contains("every node was restored")
+        });
         expected.extend(server.fill(15..25, "newest"));
         server.restart();
         assert_eq!(server.contents(), expected);

@@ -119,7 +119,7 @@ fn a_snapshot_from_before_the_cluster_grew_is_noticed() {
     cluster.take_down(1).kill();
     snapshot.restore(&directory);
     cluster.restart(1, &["--join", &cluster.address(2)]);
-    assert!(cluster[1].log().contains("found members"));
+    super::await_log(&cluster[1], "found members");
     await_keys_per_node(&cluster[1], 40);
     assert_eq!(cluster[1].contents(), expected);
 }
