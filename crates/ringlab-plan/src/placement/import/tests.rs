@@ -181,7 +181,7 @@ fn twemproxy_error_positions_refer_to_source() {
         };
         (error.line, error.column)
     };
-    assert_eq!(position("a:\r  hash: é\r  servers: 1\r"), (1, 12));
+    assert_eq!(position("a:\r  hash: é\r  servers: 1\r"), (2, 9));
     assert_eq!(position("a:\r\n  hash: crc33\r\n"), (2, 9));
     assert_eq!(position("a:\n  servers: [\"\\x68ere:1:x\"]\n"), (2, 13));
     assert_eq!(
