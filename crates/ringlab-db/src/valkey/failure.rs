@@ -33,10 +33,9 @@ const REFUSAL_TEXTS: [&str; 4] = [
 ];
 const UNKNOWN_COMMAND: &str = "unknown command";
 /// The commands that the scripts run through `call` in `prelude.lua`.
-const SCRIPT_COMMANDS: [&str; 11] = [
+const SCRIPT_COMMANDS: [&str; 10] = [
     "EXISTS",
     "GET",
-    "GETEX",
     "GETRANGE",
     "PEXPIRE",
     "PEXPIRETIME",

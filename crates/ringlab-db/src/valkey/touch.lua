@@ -7,10 +7,11 @@
 -- Returns the reply to `report`.
 local report, milliseconds, stamp = unpack(ARGV, 1, 3)
 
--- Runs a command like `call`. Returns false if it is forbidden or disabled.
-local function try(...)
-  local succeeded, problem = pcall(call, ...)
-  if not succeeded and not (problem:find('^NOPERM ') or problem:find('^ERR ')) then
+-- Fails if SETRANGE is forbidden or disabled. Writing no bytes changes nothing. Returns false if the
+-- server is full, which it reports first.
+local function check_setrange()
+  local succeeded, problem = pcall(call, 'SETRANGE', 0, '')
+  if not succeeded and not problem:find('^OOM ') then
     error(problem, 0)
   end
   return succeeded
@@ -18,18 +19,18 @@ end
 
 return run(function()
   -- This fails if the key is not a string.
-  local pin = split(call('GETRANGE', 0, HEADER_BYTES - 1))
+  local has_stamp = split(call('GETRANGE', 0, HEADER_BYTES - 1)) ~= nil
   if call(report) == MISSING then
     return MISSING
   end
-  -- The users of earlier releases were not granted PEXPIRE, and some not GETEX.
-  if not try('PEXPIRE', milliseconds) and not try('GETEX', 'PX', milliseconds) then
-    call('SET', call('GET'), 'PX', milliseconds)
+  if has_stamp and not check_setrange() then
+    -- A full server lets a script go on once that has tried to write, even with an invalid argument.
+    redis.pcall('PEXPIRE', key, 'invalid')
+    check_setrange()
   end
-  -- They also lack SETRANGE. After the write above, even a full server lets the script go on.
-  if pin and not try('SETRANGE', HEADER_BYTES - #stamp, stamp) then
-    local header = MAGIC .. '\2' .. pin .. stamp
-    try('SET', header .. call('GETRANGE', HEADER_BYTES, -1), 'KEEPTTL')
+  call('PEXPIRE', milliseconds)
+  if has_stamp then
+    call('SETRANGE', HEADER_BYTES - #stamp, stamp)
   end
   return call(report)
 end)

@@ -21,8 +21,7 @@ end
 -- Returns whether `given` is an ETag of the plain value with this SHA-1 and deadline.
 local function matches_plain(given, digest, deadline)
   if given == digest then
-    -- Gateways before 0.5.0 leave the deadline out. That is safe if the write keeps it.
-    return deadline < 0 or (expiry == 'PXAT' and tonumber(milliseconds) == deadline)
+    return deadline < 0
   end
   local seen = given:match('^' .. digest .. '%-(%d+)$')
   return deadline >= 0 and seen ~= nil and math.abs(tonumber(seen) - deadline) < DRIFT_MILLIS_MAX

@@ -92,13 +92,29 @@ fn a_touch_leaves_the_value_alone_and_works_on_a_full_server() {
             .if_match();
         node.run(("CONFIG", "SET", "maxmemory", 1));
         touch(600);
-        node.run(("ACL", "SETUSER", "default", "-pexpire", "-setrange"));
-        touch(1200);
         node.run(("CONFIG", "SET", "maxmemory", 0));
-        node.run(("ACL", "SETUSER", "default", "-getex"));
-        touch(1800);
+        touch(1200);
         assert_eq!(server.get("a").text(), "tea");
         put_if(&server, "a", &etag, "jam").assert(412);
         put_if(&server, "a", &server.get("a").if_match(), "jam").assert(204);
+    }
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn a_touch_that_lacks_a_permission_changes_nothing() {
+    for node in [Node::start(&[]), Node::start_oldest(&[])] {
+        let server = gateway(node.url());
+        let written = put_if(&server, "a", "if-none-match: *", "tea").assert(204);
+        for (command, maxmemory) in [("PEXPIRE", 0), ("SETRANGE", 0), ("SETRANGE", 1)] {
+            node.run(("ACL", "SETUSER", "default", "+@all", format!("-{command}")));
+            node.run(("CONFIG", "SET", "maxmemory", maxmemory));
+            let response = server.post("/v1/touch", &json!({"key": "a", "ttl": 600}));
+            let message = response.assert_refused(403, "forbidden");
+            assert!(message.contains(&format!("run {command} ")), "{message}");
+            let read = server.get("a");
+            assert_eq!(read.if_match(), written.if_match());
+            assert_eq!(read.expires_at(), None);
+        }
     }
 }

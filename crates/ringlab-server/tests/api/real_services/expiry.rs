@@ -1,10 +1,9 @@
 //! Deadlines, which Valkey's own expiry enforces.
 
 use ringlab_testkit::Node;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::{gateway, put_if};
-use crate::harness::statuses;
 
 /// An expiry time far in the future: 2100-01-01 UTC, in milliseconds since the Unix epoch.
 const DEADLINE: u64 = 4_102_444_800_000;
@@ -46,22 +45,6 @@ fn a_backup_keeps_the_deadline_that_any_client_set() {
         .send("POST /v1/admin/import", &[], backup)
         .assert(200);
     assert_eq!(node.query::<u64>(("PEXPIRETIME", "a")), DEADLINE);
-}
-
-#[test]
-#[ignore = "needs other servers"]
-fn the_etag_of_an_earlier_release_matches_if_the_write_keeps_the_deadline() {
-    let node = Node::start(&[]);
-    let server = gateway(node.url());
-    node.run(("SET", "a", "tea", "PXAT", DEADLINE));
-    let digest: String = node.query(("EVAL", "return redis.sha1hex('tea')", 0));
-    let etag = format!("\"{digest}\"");
-    let put =
-        |at| json!({"op": "put", "key": "a", "value": "", "if_match": etag, "expires_at_ms": at});
-    assert_eq!(
-        statuses(&server.batch([put(DEADLINE - 1), put(DEADLINE)])),
-        [412, 204]
-    );
 }
 
 #[test]
