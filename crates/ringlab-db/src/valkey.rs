@@ -18,6 +18,7 @@ mod monitor;
 mod failure;
 mod routing;
 mod keys;
+mod expiry;
 mod read;
 mod digest;
 mod script;

@@ -32,8 +32,8 @@ const REFUSAL_TEXTS: [&str; 4] = [
     "Protocol error: invalid bulk length",
 ];
 const UNKNOWN_COMMAND: &str = "unknown command";
-/// The commands that the scripts run through `call` in `prelude.lua`.
-const SCRIPT_COMMANDS: [&str; 10] = [
+/// The commands that the scripts run through `invoke` in `prelude.lua`.
+const SCRIPT_COMMANDS: [&str; 11] = [
     "EXISTS",
     "GET",
     "GETRANGE",
@@ -43,6 +43,7 @@ const SCRIPT_COMMANDS: [&str; 10] = [
     "SET",
     "SETRANGE",
     "STRLEN",
+    "TIME",
     "UNLINK",
 ];
 

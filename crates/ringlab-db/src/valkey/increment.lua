@@ -4,7 +4,7 @@
 -- report: 'PEXPIRETIME' or 'PTTL'
 -- Each increment follows as two arguments: its amount, and a new counter's milliseconds or 0.
 --
--- Returns whether it wrote, the start of the old string or nil, and the reply to `report`.
+-- Returns whether it wrote, the start of the old string or nil, and the result of `read_deadline`.
 local stamp, report = unpack(ARGV, 1, 2)
 
 local INTEGER_MAX = 2 ^ 53 - 1
@@ -34,7 +34,7 @@ end
 
 return run(function()
   local old = call('GETRANGE', 0, COUNTER_BYTES_MAX)
-  local exists = call(report) ~= MISSING
+  local exists = read_deadline(report) ~= MISSING
   local pin, _, value = split(old)
   local header, count = parse(exists and value or '0')
   local lifetime
@@ -49,5 +49,5 @@ return run(function()
       call('SET', stored, 'PX', lifetime)
     end
   end
-  return { lifetime and 1 or 0, exists and old, call(report) }
+  return { lifetime and 1 or 0, exists and old, read_deadline(report) }
 end)

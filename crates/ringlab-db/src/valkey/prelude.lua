@@ -20,13 +20,39 @@ local function normalize(message)
   return message:find('^%u%u+ ') and message or 'ERR ' .. message
 end
 
--- Runs a command on the key, and ends the script if it fails.
-local function call(command, ...)
-  local reply = redis.pcall(command, key, ...)
+-- Runs a command, and ends the script if it fails.
+local function invoke(command, ...)
+  local reply = redis.pcall(command, ...)
   if type(reply) == 'table' and reply.err then
     error(normalize(reply.err) .. ' [' .. command .. ']', 0)
   end
   return reply
+end
+
+-- Runs a command on the key.
+local function call(command, ...)
+  return invoke(command, key, ...)
+end
+
+local function unix_millis()
+  local time = invoke('TIME')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+
+-- Returns what PEXPIRETIME would, using the command `report`, as expiry.rs does. A script that needs
+-- this after a write also calls it before, so that a missing permission changes nothing.
+local function read_deadline(report)
+  if report == 'PEXPIRETIME' then
+    return call(report)
+  end
+  while true do
+    local now, remaining = unix_millis(), call(report)
+    if remaining < 0 then
+      return remaining
+    elseif unix_millis() == now then
+      return now + remaining
+    end
+  end
 end
 
 -- Splits a stored string into its pin byte, its stamp and the rest. The first two may be nil.

@@ -1,15 +1,15 @@
 //! Reads a key's value and deadline.
 //!
-//! They take two commands, which run in a transaction. If the server refuses that, as a full Redis
+//! They take separate commands, which run in a transaction. If the server refuses that, as a full Redis
 //! does, the deadline is read before and after the value, until it is the same.
 
 use std::sync::atomic::Ordering;
 
-use redis::{Cmd, Value, cmd, pipe};
+use redis::{Cmd, Value, pipe};
 use ringlab_core::store::api::{Object, Versions};
 use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
 
-use super::clock::Clock;
+use super::expiry::{ExpiryCommand, MISSING, deadline};
 use super::keys::CONTEXT;
 use super::routing::{Access, Request};
 use super::stamp::{HEADER_BYTES, Stored, plain_etag};
@@ -17,10 +17,6 @@ use super::{Gateway, api_error, parse};
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::backend::KeyState;
 
-/// What `PTTL` and `PEXPIRETIME` answer for a missing key. For one that never expires, it is -1.
-pub(super) const MISSING: i64 = -2;
-/// How far `PTTL` may count down during a read before the key is taken to have been rewritten.
-const COUNTDOWN_MILLIS_MAX: i64 = 50;
 /// How much of a string is fetched to tell its ETag. It holds both headers.
 const STATE_BYTES: usize = 320;
 
@@ -28,58 +24,23 @@ const STATE_BYTES: usize = 320;
 pub(super) struct Found {
     stored: Stored,
     expires_at: Option<u64>,
-    exact_deadline: Option<u64>,
 }
 
 impl Found {
-    /// `reply` is the answer to `expiry`.
-    pub(super) fn new(stored: Stored, expiry: ExpiryCommand, reply: i64) -> Self {
-        let expires_at = expiry.deadline(reply);
+    /// `expiry` is what `PEXPIRETIME` answers for the key.
+    pub(super) fn new(stored: Stored, expiry: i64) -> Self {
         Self {
             stored,
-            expires_at,
-            exact_deadline: expires_at.filter(|_| expiry.is_exact()),
+            expires_at: deadline(expiry),
         }
     }
 
     pub(super) fn etag(&self) -> String {
-        self.stored.etag(self.exact_deadline)
+        self.stored.etag(self.expires_at)
     }
 
     pub(super) fn decode(self) -> ApiResult<Object> {
         Object::decode(self.stored.value, self.expires_at)
-    }
-}
-
-/// The command that reports a key's expiry.
-#[derive(Clone, Copy)]
-pub(super) enum ExpiryCommand {
-    /// It reports the deadline.
-    Absolute,
-    /// It reports the time that remains on this clock.
-    Relative(Clock),
-}
-
-impl ExpiryCommand {
-    pub(super) const fn name(self) -> &'static str {
-        match self {
-            Self::Absolute => "PEXPIRETIME",
-            Self::Relative(_) => "PTTL",
-        }
-    }
-
-    /// Returns whether every read gives the same deadline, so that it can be part of an ETag.
-    pub(super) const fn is_exact(self) -> bool {
-        matches!(self, Self::Absolute)
-    }
-
-    /// Converts a reply that has just arrived to Unix milliseconds.
-    pub(super) fn deadline(self, reply: i64) -> Option<u64> {
-        let origin = match self {
-            Self::Absolute => 0,
-            Self::Relative(clock) => clock.unix_millis(),
-        };
-        u64::try_from(reply).ok().map(|millis| origin + millis)
     }
 }
 
@@ -91,15 +52,6 @@ struct Reader<'a> {
 }
 
 impl Gateway {
-    pub(super) fn expiry_command(&self, key: &[u8]) -> ExpiryCommand {
-        let topology = self.topology();
-        if topology.has_expire_time() {
-            ExpiryCommand::Absolute
-        } else {
-            ExpiryCommand::Relative(topology.clock_of(key))
-        }
-    }
-
     pub(super) async fn get(&self, key: &[u8]) -> ApiResult<Option<Found>> {
         // Other clients can store up to 512 MB, so fetch at most one byte more than the limit.
         match self
@@ -117,7 +69,7 @@ impl Gateway {
         let is_cut =
             |found: &Found| found.stored.is_plain() && found.stored.value.len() >= STATE_BYTES;
         let needs_digest = start.as_ref().is_some_and(is_cut);
-        let deadline = start.as_ref().and_then(|found| found.exact_deadline);
+        let deadline = start.as_ref().and_then(|found| found.expires_at);
         let (mut versions, mut hashed_bytes) = (versions(start)?, 0);
         if needs_digest {
             match self.digest(key).await? {
@@ -138,15 +90,14 @@ impl Gateway {
     }
 
     async fn get_start(&self, key: &[u8], bytes: usize) -> ApiResult<Option<Found>> {
-        let expiry = self.expiry_command(key);
         let mut reader = Reader {
             gateway: self,
             request: Request::new(self, key),
-            expiry,
+            expiry: self.topology().expiry_command(),
         };
         let (bytes, millis) = reader.read(bytes).await?;
         let stored = bytes.filter(|_| millis != MISSING);
-        Ok(stored.map(|bytes| Found::new(Stored::parse(bytes.into()), expiry, millis)))
+        Ok(stored.map(|bytes| Found::new(Stored::parse(bytes.into()), millis)))
     }
 }
 
@@ -172,16 +123,24 @@ impl Reader<'_> {
         let key = self.request.key;
         let fetch = Cmd::getrange(key, 0, bytes as isize - 1);
         let lacks_transactions = &self.gateway.lacks_transactions;
-        if !lacks_transactions.load(Ordering::Relaxed) {
+        while !lacks_transactions.load(Ordering::Relaxed) {
             let mut commands = pipe();
             commands.cmd("MULTI").add_command(fetch.clone());
-            commands.add_command(self.expiry()).cmd("EXEC");
+            self.expiry.add_to(&mut commands, key);
+            commands.cmd("EXEC");
             let (commands, access) = (|| commands.clone(), Access::ReadTransaction);
             match self.request.execute(commands, access).await {
-                Ok(mut replies) => return parse(replies.pop()),
-                Err(failure) if failure.has_code("OOM") => {}
+                Ok(mut replies) => {
+                    let mut replies = parse::<Vec<Value>>(replies.pop())?.into_iter();
+                    let bytes = parse(replies.next())?;
+                    if let Some(expiry) = self.expiry.parse(&mut replies)? {
+                        return Ok((bytes, expiry));
+                    }
+                }
+                Err(failure) if failure.has_code("OOM") => break,
                 Err(failure) if failure.lacks_transactions() => {
                     lacks_transactions.store(true, Ordering::Relaxed);
+                    break;
                 }
                 Err(failure) => return Err(api_error(failure)),
             }
@@ -197,25 +156,19 @@ impl Reader<'_> {
 
     async fn read_between_expiries(&mut self, fetch: Cmd) -> ApiResult<(Option<Vec<u8>>, i64)> {
         let mut commands = pipe();
-        for command in [self.expiry(), fetch, self.expiry()] {
-            commands.add_command(command);
-        }
+        self.expiry.add_to(&mut commands, self.request.key);
+        commands.add_command(fetch);
+        self.expiry.add_to(&mut commands, self.request.key);
         loop {
             let replies = self.request.execute(|| commands.clone(), Access::Read);
-            let replies = replies.await.map_err(api_error)?;
-            let (before, bytes, after): (i64, _, i64) = parse(Some(Value::Array(replies)))?;
-            let has_counted_down = !self.expiry.is_exact()
-                && after >= 0
-                && (0..=COUNTDOWN_MILLIS_MAX).contains(&(before - after));
-            if before == after || has_counted_down {
+            let mut replies = replies.await.map_err(api_error)?.into_iter();
+            let before = self.expiry.parse(&mut replies)?;
+            let bytes = parse(replies.next())?;
+            if let Some(after) = self.expiry.parse(&mut replies)?
+                && before == Some(after)
+            {
                 return Ok((bytes, after));
             }
         }
-    }
-
-    fn expiry(&self) -> Cmd {
-        let mut command = cmd(self.expiry.name());
-        command.arg(self.request.key);
-        command
     }
 }

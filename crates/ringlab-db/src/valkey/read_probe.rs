@@ -38,11 +38,9 @@ async fn probe(connections: &Connections, topology: &Topology, node: &Node) -> R
     };
     let mut commands = pipe();
     commands.getrange(&key, 0, 0);
-    if topology.has_expire_time() {
-        commands.pexpire_time(&key);
-    } else {
-        commands.pttl(&key);
-    }
+    topology
+        .expiry_command()
+        .add_to(&mut commands, key.as_bytes());
     match connections
         .query_all::<Value>(&node.address, &commands)
         .await

@@ -11,8 +11,8 @@ use redis::{Pipeline, pipe};
 use ringlab_core::store::api::{Content, Entry, Page, Scan, SortedKeys};
 
 use super::endpoint::Address;
+use super::expiry::MISSING;
 use super::listings::{ListingId, Progress, Step};
-use super::read::MISSING;
 use super::routing::{Access, Request};
 use super::scan::{BATCH_KEYS, check_unchanged, resume, scan_command};
 use super::topology::Node;
@@ -105,10 +105,11 @@ impl Gateway {
 
     /// Returns those `keys` that do not exist. They are probably all on the node at `address`.
     async fn missing(&self, address: &Address, keys: &[&[u8]]) -> ApiResult<Vec<Vec<u8>>> {
+        let expiry = self.topology().expiry_command();
         let check = |keys: &[&[u8]]| -> Pipeline {
             let mut commands = pipe();
             for key in keys {
-                commands.cmd(self.expiry_command(key).name()).arg(key);
+                commands.cmd(expiry.name()).arg(key);
             }
             commands
         };

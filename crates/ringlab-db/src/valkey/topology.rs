@@ -7,6 +7,7 @@ use super::Options;
 use super::addressing::{self, Announcement};
 use super::clock::Clock;
 use super::endpoint::Address;
+use super::expiry::ExpiryCommand;
 use super::identity::Identity;
 use super::replicas::{Replicas, is_replica};
 use super::slot::{SLOTS, slot_of};
@@ -211,10 +212,13 @@ impl Topology {
         self.primaries().map(|node| node.keys).sum()
     }
 
-    /// Returns whether the nodes have `PEXPIRETIME`, which Redis 6.2 lacks.
-    pub(super) fn has_expire_time(&self) -> bool {
+    /// Returns the best command for reading an expiry that all nodes have.
+    pub(super) fn expiry_command(&self) -> ExpiryCommand {
         let majors = self.nodes.iter().filter_map(|node| node.version.first());
-        majors.min().is_some_and(|&major| major >= 7)
+        match majors.min() {
+            Some(7..) => ExpiryCommand::Absolute,
+            _ => ExpiryCommand::Relative,
+        }
     }
 
     /// Returns whether the nodes run a script with the flag `no-writes` while they pause writes.

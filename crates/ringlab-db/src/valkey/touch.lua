@@ -4,7 +4,7 @@
 -- report: 'PEXPIRETIME' or 'PTTL'
 -- stamp:  the new stamp, if the value has one
 --
--- Returns the reply to `report`.
+-- Returns the deadline as `read_deadline` gives it.
 local report, milliseconds, stamp = unpack(ARGV, 1, 3)
 
 -- Fails if SETRANGE is forbidden or disabled. Writing no bytes changes nothing. Returns false if the
@@ -20,7 +20,7 @@ end
 return run(function()
   -- This fails if the key is not a string.
   local has_stamp = split(call('GETRANGE', 0, HEADER_BYTES - 1)) ~= nil
-  if call(report) == MISSING then
+  if read_deadline(report) == MISSING then
     return MISSING
   end
   if has_stamp and not check_setrange() then
@@ -32,5 +32,5 @@ return run(function()
   if has_stamp then
     call('SETRANGE', HEADER_BYTES - #stamp, stamp)
   end
-  return call(report)
+  return read_deadline(report)
 end)

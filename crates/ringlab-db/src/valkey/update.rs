@@ -6,7 +6,8 @@ use std::sync::LazyLock;
 use redis::{FromRedisValue, Pipeline};
 use ringlab_core::store::api::{Counted, Increment, Touch};
 
-use super::read::{Found, MISSING, versions};
+use super::expiry::{MISSING, deadline};
+use super::read::{Found, versions};
 use super::script::{Script, Session, needs_scripts};
 use super::stamp::{self, Stored};
 use super::{Gateway, api_error, parse};
@@ -19,7 +20,7 @@ static TOUCH: LazyLock<Script> = LazyLock::new(|| Script::new(include_str!("touc
 impl Gateway {
     pub(super) async fn add(&self, increments: &[Increment]) -> Counts {
         let first = &increments[0];
-        let expiry = self.expiry_command(first.key());
+        let expiry = self.topology().expiry_command();
         let stamp = stamp::generate();
         let arguments = |command: &mut Pipeline| {
             command.arg((&stamp, expiry.name()));
@@ -32,7 +33,7 @@ impl Gateway {
         let (reply, confirmation) = update(session, &INCREMENT, false, arguments).await?;
         let (has_written, old, millis): (bool, Option<Vec<u8>>, i64) = reply;
         // The script has applied the core's rules, which give each increment's sum or error.
-        let old = old.map(|bytes| Found::new(Stored::parse(bytes.into()), expiry, millis));
+        let old = old.map(|bytes| Found::new(Stored::parse(bytes.into()), millis));
         let applied = versions(old).and_then(|old| Increment::apply_all(increments, &old));
         let (write, sums) = applied.map_err(|error| error.uncertain_if(has_written))?;
         if write.is_some() != has_written {
@@ -42,11 +43,11 @@ impl Gateway {
         if has_written {
             confirmation?;
         }
-        Ok(Counted::from_sums(sums, expiry.deadline(millis)))
+        Ok(Counted::from_sums(sums, deadline(millis)))
     }
 
     pub(super) async fn move_deadline(&self, touch: &Touch) -> ApiResult<Option<u64>> {
-        let expiry = self.expiry_command(touch.key());
+        let expiry = self.topology().expiry_command();
         let arguments = |command: &mut Pipeline| {
             command.arg((
                 expiry.name(),
@@ -57,7 +58,7 @@ impl Gateway {
         let session = Session::for_write(self, touch.key(), touch.quorum().w).await?;
         match update(session, &TOUCH, true, arguments).await? {
             (MISSING, _) => Ok(None),
-            (millis, confirmation) => confirmation.map(|()| expiry.deadline(millis)),
+            (millis, confirmation) => confirmation.map(|()| deadline(millis)),
         }
     }
 }

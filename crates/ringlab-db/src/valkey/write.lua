@@ -10,21 +10,20 @@
 local condition, stamp, value, expiry, milliseconds, report = unpack(ARGV, 1, 6)
 
 local CONDITION_FAILED, WRITTEN, WRITTEN_WITH_STAMP = 0, 1, 2
--- Moving a key to another node shifts its deadline slightly, which must not fail a condition.
+-- Moving a key to another node shifts its deadline slightly, which need not fail a condition.
 local DRIFT_MILLIS_MAX = 1000
-
--- Never fails, because it also follows a write.
-local function exact_deadline()
-  return report == 'PEXPIRETIME' and tonumber(redis.pcall(report, key)) or -1
-end
 
 -- Returns whether `given` is an ETag of the plain value with this SHA-1 and deadline.
 local function matches_plain(given, digest, deadline)
-  if given == digest then
-    return deadline < 0
+  if deadline < 0 then
+    return given == digest
   end
-  local seen = given:match('^' .. digest .. '%-(%d+)$')
-  return deadline >= 0 and seen ~= nil and math.abs(tonumber(seen) - deadline) < DRIFT_MILLIS_MAX
+  local seen = tonumber(given:match('^' .. digest .. '%-(%d+)$') or '')
+  if expiry == 'PXAT' then
+    -- The shift may be a touch, which a put that repeats the deadline of its read would undo.
+    return seen == deadline
+  end
+  return seen ~= nil and math.abs(seen - deadline) < DRIFT_MILLIS_MAX
 end
 
 local function holds(header, etag)
@@ -34,7 +33,7 @@ local function holds(header, etag)
   end
   local digest, deadline
   if not etag and exists and call('STRLEN') <= VALUE_BYTES_MAX then
-    digest, deadline = redis.sha1hex(call('GET')), exact_deadline()
+    digest, deadline = redis.sha1hex(call('GET')), read_deadline(report)
   end
   for index = 7, #ARGV do
     if ARGV[index] == etag or (digest and matches_plain(ARGV[index], digest, deadline)) then
@@ -50,11 +49,15 @@ local function delete()
     call('SET', '')
     call('UNLINK')
   end
-  return WRITTEN
+  return { WRITTEN, -1 }
 end
 
 local function put(is_pinned)
   local stored, has_stamp = join(is_pinned, stamp, value)
+  local has_deadline_in_etag = not has_stamp and expiry ~= ''
+  if has_deadline_in_etag then
+    read_deadline(report)
+  end
   if expiry == '' then
     call('SET', stored)
   elseif expiry == 'KEEPTTL' then
@@ -62,7 +65,7 @@ local function put(is_pinned)
   else
     call('SET', stored, expiry, milliseconds)
   end
-  return has_stamp and WRITTEN_WITH_STAMP or WRITTEN
+  return { has_stamp and WRITTEN_WITH_STAMP or WRITTEN, has_deadline_in_etag and read_deadline(report) or -1 }
 end
 
 return run(function()
@@ -72,6 +75,5 @@ return run(function()
   if condition ~= 'none' and not holds(header, old_stamp) then
     return { CONDITION_FAILED, -1 }
   end
-  local code = stamp == '' and delete() or put(condition ~= 'none' or pin == '\1')
-  return { code, code == WRITTEN and expiry ~= '' and exact_deadline() or -1 }
+  return stamp == '' and delete() or put(condition ~= 'none' or pin == '\1')
 end)

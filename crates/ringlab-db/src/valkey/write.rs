@@ -8,8 +8,8 @@ use std::sync::LazyLock;
 use redis::{ErrorKind, Pipeline, RedisError, Value, pipe};
 use ringlab_core::store::api::{Object, Precondition, Write};
 
+use super::expiry::{ExpiryCommand, deadline};
 use super::failure::Failure;
-use super::read::ExpiryCommand;
 use super::routing::Access;
 use super::script::{Replies, Script, Session, needs_scripts};
 use super::stamp::{plain_etag, sha1_hex};
@@ -38,7 +38,7 @@ impl Gateway {
         let mut writer = Writer {
             session,
             write,
-            report: self.expiry_command(&write.key),
+            report: self.topology().expiry_command(),
         };
         let result = match (&value, &write.condition) {
             (None, None) => writer.delete().await.map(|()| None),
@@ -67,7 +67,7 @@ impl Writer<'_> {
             }
             result => result.map_err(api_error)?,
         };
-        let (code, deadline): (u8, i64) = parse(replies.last)?;
+        let (code, millis): (u8, i64) = parse(replies.last)?;
         if code == CONDITION_FAILED {
             // A conditional write runs only once, so this run was the only one.
             self.session.request.may_have_written = false;
@@ -81,7 +81,7 @@ impl Writer<'_> {
         replies.confirmation?;
         Ok(match code {
             WRITTEN_WITH_STAMP => Some(stamp),
-            _ => value.map(|value| plain_etag(sha1_hex(value), deadline.try_into().ok())),
+            _ => value.map(|value| plain_etag(sha1_hex(value), deadline(millis))),
         })
     }
 
@@ -131,16 +131,22 @@ impl Writer<'_> {
             .confirmation?;
         match stamp {
             Some(stamp) => Ok(stamp),
-            None => Ok(plain_etag(sha1_hex(value), self.exact_deadline().await)),
+            None => Ok(plain_etag(sha1_hex(value), self.read_deadline().await)),
         }
     }
 
     /// Reads the deadline that a put has just set. The put has succeeded even if this fails.
-    async fn exact_deadline(&mut self) -> Option<u64> {
-        expiry(self.write).filter(|_| self.report.is_exact())?;
-        let commands = || pipe().cmd(self.report.name()).arg(&self.write.key).clone();
-        let replies = self.session.request.execute(commands, Access::Read).await;
-        self.report.deadline(parse(replies.ok()?.pop()).ok()?)
+    async fn read_deadline(&mut self) -> Option<u64> {
+        expiry(self.write)?;
+        let mut commands = pipe();
+        self.report.add_to(&mut commands, &self.write.key);
+        loop {
+            let request = &mut self.session.request;
+            let replies = request.execute(|| commands.clone(), Access::Read).await;
+            if let Some(millis) = self.report.parse(&mut replies.ok()?.into_iter()).ok()? {
+                return deadline(millis);
+            }
+        }
     }
 
     async fn delete(&mut self) -> ApiResult<()> {
