@@ -288,7 +288,7 @@ test('each token grants only its own access, and is not saved', async ({ servers
 
 test('shows a Valkey cluster, and plans with its slots', async ({ servers, ui, page }) => {
   const { addresses, keysOn } = await servers.valkey();
-  const { url } = await servers.ringlab(`--backend=redis://${addresses[0]}`);
+  const { url } = await servers.ringlab(`--backend=redis://${addresses[0]}`, '--backend-volatile');
   await fill(url);
   await page.goto(`${url}/ui`);
   await expect(health(ui)).toHaveText('All 3 nodes are up.');

@@ -34,6 +34,10 @@ pub(crate) struct Gateway {
     #[arg(long, env = "RINGLAB_BACKEND_FSYNC", requires = "backend")]
     #[arg(value_parser = clap::builder::FalseyValueParser::new())]
     backend_fsync: bool,
+    /// Accept a Valkey that evicts keys, or has neither an append-only file nor a replica
+    #[arg(long, env = "RINGLAB_BACKEND_VOLATILE")]
+    #[arg(value_parser = clap::builder::FalseyValueParser::new())]
+    backend_volatile: bool,
     #[command(flatten)]
     certificates: Certificates,
 }
@@ -62,9 +66,10 @@ pub(crate) struct Certificates {
 }
 
 impl Gateway {
-    /// Returns the certificate flags that are set although there is no backend.
+    /// Returns the flags that are set although there is no backend.
     pub(crate) fn unused_flags(&self) -> impl Iterator<Item = &'static str> {
-        let flags = self.certificates.flags().into_iter();
+        let volatile = ("--backend-volatile", self.backend_volatile);
+        let flags = self.certificates.flags().into_iter().chain([volatile]);
         flags.filter_map(|(flag, is_set)| (is_set && self.backend.is_none()).then_some(flag))
     }
 
@@ -72,6 +77,7 @@ impl Gateway {
         let mut options = self.certificates.options(self.backend.as_ref()?);
         options.w = self.backend_w;
         options.fsync = self.backend_fsync;
+        options.volatile = self.backend_volatile;
         Some(options)
     }
 }

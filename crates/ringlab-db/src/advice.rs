@@ -36,6 +36,7 @@ const FLAGS: &[(&str, &str)] = &[
     ("--admin-token", "Config::admin_token"),
     ("--advertise", "Peering::advertise"),
     ("--backend", "Config::backend"),
+    ("--backend-volatile", "valkey::Options::volatile"),
     ("--cluster-secret", "Peering::secret"),
     ("--cors-origin", "Config::cors_origins"),
     ("--expect", "Peering::expect"),

@@ -91,7 +91,7 @@ impl Database {
     /// # Errors
     ///
     /// Fails without the feature `valkey`, if the URL is invalid, or if the server is unreachable or
-    /// unsuitable.
+    /// unsuitable, such as one that can [forget writes](crate::valkey::Options::volatile).
     pub async fn connect(url: impl Into<String>) -> Result<Self, Error> {
         let config = Config {
             backend: Some(valkey::Options::new(url)),

@@ -111,6 +111,10 @@ impl Error {
         match &self {
             Self::Config(problem) => Self::Config(without_flags(problem)),
             Self::Join(problem) => Self::Join(without_flags(problem)),
+            Self::Backend { address, problem } => Self::Backend {
+                address: address.clone(),
+                problem: without_flags(problem),
+            },
             Self::Data { path, source } => {
                 let problem = match source.downcast_ref::<Unprepared>() {
                     Some(problem) => problem.describe(Surface::Rust),

@@ -9,6 +9,7 @@ mod clock;
 mod replicas;
 mod addressing;
 mod topology;
+mod requirements;
 mod identity;
 mod diversion;
 mod pool;
@@ -86,9 +87,7 @@ impl Gateway {
     pub(crate) async fn connect(options: &Options) -> Result<Self, Error> {
         let monitor = Monitor::connect(Endpoint::new(options)?, Probing::Reads).await?;
         let (endpoint, topology) = (monitor.endpoint(), monitor.topology());
-        topology
-            .check_supports(options)
-            .map_err(|problem| endpoint.error(problem))?;
+        requirements::check(&topology, options).map_err(|problem| endpoint.error(problem))?;
         tracing::info!(address = %endpoint.seed, nodes = topology.nodes.len(), "using Valkey");
         Ok(Self {
             options: options.clone(),

@@ -44,6 +44,13 @@ impl Server {
         command
             .env_clear()
             .envs(std::env::vars_os().filter(|(name, _)| name == "PATH"));
+        // A gateway is also measured on a Valkey without persistence. A baseline may lack the flag.
+        if command
+            .get_args()
+            .any(|arg| arg.to_string_lossy().starts_with("--backend="))
+        {
+            command.env("RINGLAB_BACKEND_VOLATILE", "true");
+        }
         let child = command.stdout(file.try_clone()?).stderr(file).spawn();
         let child =
             child.with_context(|| format!("cannot start {}", command.get_program().display()))?;

@@ -84,8 +84,10 @@ impl Server {
         let log = fs::File::create(self.path("log")).unwrap();
         let mut command = self.command(&self.program);
         command.arg("serve");
-        // A gateway has no settings.
-        if !self.args.iter().any(|arg| arg == "--backend") {
+        if self.args.iter().any(|arg| arg == "--backend") {
+            // Most tests' Valkey has no append-only file. Released gateways ignore the variable.
+            command.env("RINGLAB_BACKEND_VOLATILE", "true");
+        } else {
             command.arg("--set=request-deadline=20s");
         }
         command.args(&self.args).envs(self.environment.clone());

@@ -20,6 +20,9 @@ pub struct Options {
     pub w: u32,
     /// Counts a copy only once it is synced to the append-only file.
     pub fsync: bool,
+    /// Accepts a server that can forget acknowledged writes: one that evicts keys, or a primary with
+    /// neither an append-only file nor a replica.
+    pub volatile: bool,
 }
 
 impl Options {
@@ -31,6 +34,7 @@ impl Options {
             identity: None,
             w: 1,
             fsync: false,
+            volatile: false,
         }
     }
 }
@@ -40,6 +44,7 @@ impl fmt::Debug for Options {
         f.debug_struct("Options")
             .field("w", &self.w)
             .field("fsync", &self.fsync)
+            .field("volatile", &self.volatile)
             .finish_non_exhaustive()
     }
 }

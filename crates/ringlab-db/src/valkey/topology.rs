@@ -3,7 +3,6 @@
 use redis::{InfoDict, RedisError};
 use ringlab_client::{ValkeyNode, ValkeyStatus};
 
-use super::Options;
 use super::addressing::{self, Announcement};
 use super::clock::Clock;
 use super::endpoint::Address;
@@ -60,8 +59,12 @@ pub(crate) struct Node {
     /// Changes when the node restarts.
     pub(super) run_id: String,
     pub(super) clock: Clock,
-    version: Vec<u32>,
-    has_aof: bool,
+    pub(super) version: Vec<u32>,
+    pub(super) has_aof: bool,
+    /// The `maxmemory-policy`, if it makes the node evict keys.
+    pub(super) eviction: Option<String>,
+    /// Whether the node has described itself as a primary.
+    pub(super) is_primary: bool,
 }
 
 /// What a primary answered when it was asked for a key.
@@ -244,34 +247,6 @@ impl Topology {
         let mut versions = self.nodes.iter().map(|node| node.version.as_slice());
         versions.any(|version| matches!(version, [6, 2, ..=6]))
     }
-
-    /// Checks that the nodes can be reached, and have the commands and settings a gateway needs.
-    pub(super) fn check_supports(&self, options: &Options) -> Result<(), String> {
-        if self.clustered
-            && !self.nodes.iter().any(Node::is_up)
-            && let Some(node) = self.nodes.first()
-        {
-            let problem = node.problem.as_deref().unwrap_or_default();
-            return Err(format!(
-                "no node is usable at the address it announces; {}: {problem}",
-                node.address
-            ));
-        }
-        for node in self.nodes.iter().filter(|node| node.is_up()) {
-            let is_before = |release: &[u32]| node.version.as_slice() < release;
-            let problem = if is_before(&[6, 2]) {
-                "is older than Redis 6.2; upgrade it"
-            } else if options.fsync && is_before(&[7, 2]) {
-                "has no WAITAOF; to wait for fsync, use Valkey, or Redis 7.2 or later"
-            } else if options.fsync && !node.has_aof {
-                "has no append-only file; to wait for fsync, set `appendonly yes`"
-            } else {
-                continue;
-            };
-            return Err(format!("{} {problem}", node.address));
-        }
-        Ok(())
-    }
 }
 
 impl Node {
@@ -329,9 +304,13 @@ impl Node {
             .flat_map(str::parse)
             .collect();
         self.has_aof = text("aof_enabled") == "1";
+        let has_limit = info.get::<u64>("maxmemory") != Some(0);
+        let policy = info.get::<String>("maxmemory_policy");
+        self.eviction = policy.filter(|policy| has_limit && policy != "noeviction");
+        self.is_primary = !is_replica(info);
         if text("loading") == "1" {
             self.problem = Some("it is loading its data".into());
-        } else if is_replica(info) && !self.slots.is_empty() {
+        } else if !self.is_primary && !self.slots.is_empty() {
             self.problem = Some("it is a replica, and accepts no writes".into());
         }
     }

@@ -66,7 +66,7 @@ mod real_services {
     #[test]
     #[ignore = "needs other servers"]
     fn a_gateway_counts_the_refusals_of_its_own_limits() {
-        let node = Node::start(&[]);
+        let node = Node::start(&["--appendonly", "yes"]);
         let gateway = TestServer::with(1, |config| config.backend = Some(Options::new(node.url())));
         let own = &limits_of(&gateway) - &limits_of(&TestServer::new(1));
         assert_eq!(Vec::from_iter(own), GATEWAY_LIMITS);

@@ -2,6 +2,7 @@
 
 mod cluster;
 mod single;
+mod volatility;
 mod relay;
 mod network;
 mod resending;
@@ -32,8 +33,15 @@ use ringlab_testkit::Node;
 use crate::client::{Response, head};
 use crate::harness::TestServer;
 
+/// Returns the default options, except that they accept a node without an append-only file.
+pub(crate) fn volatile(url: impl Into<String>) -> Options {
+    let mut options = Options::new(url);
+    options.volatile = true;
+    options
+}
+
 fn gateway(url: String) -> TestServer {
-    TestServer::with(1, |config| config.backend = Some(Options::new(url)))
+    TestServer::with(1, |config| config.backend = Some(volatile(url)))
 }
 
 /// Starts a gateway on the keys in a file, whose lines hold a key and a value in hexadecimal.

@@ -171,7 +171,11 @@ fn gateways_stay_linearizable() {
         });
         let backend = format!("--backend=redis://:{TOKEN}@{}", ip(1));
         for host in GATEWAYS {
-            network.spawn(host, binary(), &["serve", LISTEN, &backend]);
+            network.spawn(
+                host,
+                binary(),
+                &["serve", LISTEN, &backend, "--backend-volatile"],
+            );
             await_ready(host);
         }
 

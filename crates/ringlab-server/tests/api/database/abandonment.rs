@@ -177,7 +177,7 @@ mod real_services {
     #[test]
     #[ignore = "needs other servers"]
     fn an_abandoned_call_to_valkey_holds_up_no_other() {
-        let node = Node::start(&[]);
+        let node = Node::start(&["--appendonly", "yes"]);
         check_calls(&finish(Database::connect(node.url())).unwrap());
     }
 }

@@ -307,7 +307,7 @@ mod real_services {
     #[test]
     #[ignore = "nightly: needs other servers"]
     fn a_database_on_valkey_gives_the_gateways_answers() {
-        let nodes = [Node::start(&[]), Node::start(&[])];
+        let nodes = [(); 2].map(|()| Node::start(&["--appendonly", "yes"]));
         let [mut server, unused] = nodes.each_ref().map(|node| {
             let mut server = TestServer::stopped(1);
             server.config.backend = Some(valkey::Options::new(node.url()));

@@ -3,13 +3,12 @@
 use std::{fs, thread};
 
 use ringlab::placement::redis_slot;
-use ringlab_server::valkey::Options;
 use ringlab_testkit::{Cluster, Node, PASSWORD, free_port, wait_until};
 use serde_json::Value;
 
 use super::acl::{assert_nothing_denied, create_documented_user};
 use super::conditions::increment;
-use super::{gateway, put_if};
+use super::{gateway, put_if, volatile};
 use crate::client::Response;
 use crate::contract;
 use crate::harness::TestServer;
@@ -287,7 +286,7 @@ fn follows_redirects_in_a_tls_cluster_whose_certificate_has_only_a_host_name() {
             is_up(&source) && is_up(&target)
         });
 
-        let mut options = Options::new(format!("rediss://gateway:secret@localhost:{seed}"));
+        let mut options = volatile(format!("rediss://gateway:secret@localhost:{seed}"));
         options.ca_certificate = Some(cert.into());
         server.config.backend = Some(options);
         server.start();

@@ -32,7 +32,7 @@ fn the_increments_that_wait_share_one_script() {
 fn one_key_takes_only_its_share_of_the_requests_and_operations() {
     let node = Node::start(&[]);
     let server = TestServer::with(1, |config| {
-        config.backend = Some(ringlab_server::valkey::Options::new(node.url()));
+        config.backend = Some(super::volatile(node.url()));
         config.connections_max = 160;
     });
     node.signal("STOP");

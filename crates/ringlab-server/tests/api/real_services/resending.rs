@@ -133,7 +133,7 @@ fn an_import_of_missing_keys_does_not_repeat_a_held_write() {
 #[test]
 #[ignore = "needs other servers"]
 fn a_database_does_not_repeat_a_write_on_a_silent_connection() {
-    let node = Node::start(&[]);
+    let node = Node::start(&["--appendonly", "yes"]);
     let (relay, url) = Relay::listen(&node);
     Runtime::new().unwrap().block_on(async {
         let db = Database::connect(url).await.unwrap();

@@ -8,7 +8,7 @@ use ringlab_testkit::{Node, free_port};
 use serde_json::json;
 
 use super::acl::{assert_nothing_denied, create_documented_user};
-use super::{gateway, put_if};
+use super::{gateway, put_if, volatile};
 use crate::contract;
 use crate::harness::TestServer;
 
@@ -284,7 +284,7 @@ fn connects_with_mutual_tls_to_a_server_or_cluster() {
             node.run(("CLUSTER", "ADDSLOTSRANGE", 0, 16_383));
         }
 
-        let mut options = Options::new(format!("rediss://gateway:secret@127.0.0.1:{port}"));
+        let mut options = volatile(format!("rediss://gateway:secret@127.0.0.1:{port}"));
         options.identity = Some(Tls::new(&cert, key));
         server.config.backend = Some(options.clone());
         server.assert_cannot_start("certificate");

@@ -122,7 +122,7 @@ export class Servers {
     const { port } = new URL(await unusedUrl());
     await this.#start(
       valkeyProgram('server'),
-      ['--bind', '127.0.0.1', '--port', port, '--save', '', ...options],
+      ['--bind', '127.0.0.1', '--port', port, '--save', '', '--appendonly', 'yes', ...options],
       /ready to accept connections/i,
     );
     return `redis://127.0.0.1:${port}`;
