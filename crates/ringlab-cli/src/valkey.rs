@@ -21,15 +21,15 @@ pub(crate) struct Gateway {
     )]
     #[arg(conflicts_with_all = ["nodes", "set"])]
     backend: Option<String>,
-    /// Nodes that must confirm a write, counting the primary
+    /// Nodes that must confirm a write, counting the primary [default: the primary and every replica]
     #[arg(
         long,
         env = "RINGLAB_BACKEND_W",
         value_name = "COUNT",
         requires = "backend"
     )]
-    #[arg(default_value_t = 1, value_parser = value_parser!(u32).range(1..))]
-    backend_w: u32,
+    #[arg(value_parser = value_parser!(u32).range(1..))]
+    backend_w: Option<u32>,
     /// Count a node only once it has synced the write to disk
     #[arg(long, env = "RINGLAB_BACKEND_FSYNC", requires = "backend")]
     #[arg(value_parser = clap::builder::FalseyValueParser::new())]
@@ -75,7 +75,7 @@ impl Gateway {
 
     pub(crate) fn options(&self) -> Option<Options> {
         let mut options = self.certificates.options(self.backend.as_ref()?);
-        options.w = self.backend_w;
+        options.w = self.backend_w.unwrap_or(Options::ALL_COPIES);
         options.fsync = self.backend_fsync;
         options.volatile = self.backend_volatile;
         Some(options)

@@ -85,8 +85,8 @@ impl Database {
     }
 
     /// Keeps the keys in Valkey or Redis, single or clustered, at a URL such as
-    /// `redis://127.0.0.1:6379`. A write returns once its primary has it; [`valkey::Options`](crate::valkey::Options) can
-    /// require more.
+    /// `redis://127.0.0.1:6379`. A write returns once its primary and every replica have it;
+    /// [`valkey::Options`](crate::valkey::Options) can change that.
     ///
     /// # Errors
     ///

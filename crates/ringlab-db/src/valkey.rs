@@ -26,6 +26,7 @@ mod script;
 mod write;
 mod update;
 mod wait;
+mod batches;
 mod stamp;
 mod scan;
 mod slot;
@@ -43,6 +44,7 @@ use std::time::Duration;
 use redis::{FromRedisValue, RedisError, Value};
 use tokio::time::sleep;
 
+use self::batches::Batches;
 use self::diversion::Diversion;
 use self::endpoint::Endpoint;
 use self::failure::api_error;
@@ -52,26 +54,22 @@ pub use self::survey::Survey;
 use self::topology::Topology;
 use crate::Error;
 use crate::api_error::ApiResult;
-use crate::backend::{KeyLimit, WriteLog, share_of};
+use crate::backend::WriteLog;
 pub use crate::config::valkey::Options;
 
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// How often a new connection checks where the address in the URL leads.
 const REDIAL_INTERVAL: Duration = Duration::from_secs(4);
-/// Maximum number of requests that wait for copies on one shard, each on its own connection.
-const WAITS_MAX: usize = 32;
-const TOO_MANY_WAITS: &str = "too many writes are waiting for their copies; try again later";
 
 /// The [`Backend`](crate::backend::Backend) that keeps keys in Valkey.
 #[doc(hidden)]
 pub struct Gateway {
     options: Options,
-    monitor: Monitor,
+    monitor: Arc<Monitor>,
     /// In a cluster, the last time that the address in the URL has led to a server outside it.
     seed_diversion: Mutex<Option<Diversion>>,
-    /// The writes that wait for copies: those of each shard, and those of each key.
-    waits: KeyLimit,
-    key_waits: KeyLimit,
+    /// The writes that wait for copies.
+    batches: Batches,
     listings: Listings,
     /// The writes that went through this gateway.
     write_log: WriteLog,
@@ -89,12 +87,12 @@ impl Gateway {
         let (endpoint, topology) = (monitor.endpoint(), monitor.topology());
         requirements::check(&topology, options).map_err(|problem| endpoint.error(problem))?;
         tracing::info!(address = %endpoint.seed, nodes = topology.nodes.len(), "using Valkey");
+        let monitor = Arc::new(monitor);
         Ok(Self {
             options: options.clone(),
+            batches: Batches::new(monitor.clone()),
             monitor,
             seed_diversion: Mutex::default(),
-            waits: KeyLimit::new("valkey_waits", WAITS_MAX, TOO_MANY_WAITS),
-            key_waits: KeyLimit::new("key_valkey_waits", share_of(WAITS_MAX), TOO_MANY_WAITS),
             listings: Listings::default(),
             write_log: WriteLog::new(),
             has_run_script: AtomicBool::new(false),
@@ -114,6 +112,7 @@ impl Gateway {
                 sleep(REFRESH_INTERVAL).await;
                 self.monitor.refresh().await;
                 self.listings.sweep();
+                self.batches.sweep();
                 self.lacks_transactions.store(false, Ordering::Relaxed);
             }
         };

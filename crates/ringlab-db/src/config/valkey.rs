@@ -16,7 +16,8 @@ pub struct Options {
     pub ca_certificate: Option<PathBuf>,
     /// The client certificate, for nodes that require one.
     pub identity: Option<Tls>,
-    /// The copies, counting the primary's, that a write needs unless the request gives its own `w`.
+    /// The copies, counting the primary's, that a write needs unless the request gives its own `w`. The
+    /// default is [`Self::ALL_COPIES`].
     pub w: u32,
     /// Counts a copy only once it is synced to the append-only file.
     pub fsync: bool,
@@ -26,13 +27,16 @@ pub struct Options {
 }
 
 impl Options {
-    /// Connects to `url`, and acknowledges a write as soon as its primary has.
+    /// The [`w`](Self::w) with which a write waits for every replica that its shard has or just had.
+    pub const ALL_COPIES: u32 = u32::MAX;
+
+    /// Connects to `url`, and acknowledges a write once its primary and every replica have it.
     pub fn new(url: impl Into<String>) -> Self {
         Self {
             url: url.into(),
             ca_certificate: None,
             identity: None,
-            w: 1,
+            w: Self::ALL_COPIES,
             fsync: false,
             volatile: false,
         }

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -29,8 +30,7 @@ pub(super) struct Connections {
     pools: Mutex<BTreeMap<Address, Pool>>,
 }
 
-/// A connection in use. An exclusive one may still be blocked if its request is cancelled, so it is
-/// reused only after [`Self::release`].
+/// A connection in use. An exclusive one is reused only after [`Self::release`].
 pub(super) struct Lease<'a> {
     connections: &'a Connections,
     address: &'a Address,
@@ -201,19 +201,27 @@ impl Connections {
 }
 
 impl Lease<'_> {
-    /// Makes sure that a write of `lane` can be sent. On a borrowed connection, the writes that wait
+    pub(super) fn server(&self) -> &Identity {
+        &self.connection.server
+    }
+
+    /// Makes sure that a write of `lane` can be sent. On a borrowed connection, the batches that wait
     /// for copies take turns, so that any other command is behind one wait at most.
     pub(super) async fn prepare_write(&mut self, lane: Lane) -> RedisResult<()> {
-        if lane != Lane::Exclusive || self.connection.lane == Lane::Exclusive {
-            return self.check_alive().await;
+        if lane == Lane::Exclusive && self.connection.lane != Lane::Exclusive {
+            let turn = self.connection.wait_turn.clone().lock_owned();
+            self.wait_turn = Some(Box::pin(turn).await);
         }
-        // The box keeps this rare path out of every write's future.
-        Box::pin(async {
-            self.wait_turn = Some(self.connection.wait_turn.clone().lock_owned().await);
-            // A cancelled request gives up its turn, but its wait may still be running.
-            self.ping().await.inspect_err(|_| self.discard())
-        })
-        .await
+        self.check_alive().await
+    }
+
+    /// Returns whether the server has shown that it allows waits for copies on this connection.
+    pub(super) fn may_wait(&self) -> bool {
+        self.connection.may_wait.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn allow_waits(&self) {
+        self.connection.may_wait.store(true, Ordering::Relaxed);
     }
 
     /// Announces commands of `lane`. If that has borrowed the connection, they may block its other users
@@ -262,6 +270,12 @@ impl Lease<'_> {
         Ok(replies)
     }
 
+    /// Returns the reply to `command`, which may be an error.
+    pub(super) async fn send_one(&self, command: Cmd, timeout: Duration) -> RedisResult<Value> {
+        let mut replies = self.send(pipe().add_command(command), timeout).await?;
+        Ok(replies.remove(0))
+    }
+
     /// Returns whether the pool has moved to another server since this connection was opened.
     pub(super) fn is_superseded(&self) -> bool {
         let pools = lock(&self.connections.pools);
@@ -280,13 +294,13 @@ impl Lease<'_> {
 
     /// Asks the server to describe itself again.
     async fn identify(&self) -> RedisResult<Identity> {
-        let mut replies = self.send(pipe().cmd("INFO"), NODE_TIMEOUT).await?;
-        let info = InfoDict::from_redis_value(replies.remove(0).extract_error()?)?;
+        let reply = self.send_one(cmd("INFO"), NODE_TIMEOUT).await?;
+        let info = InfoDict::from_redis_value(reply.extract_error()?)?;
         Ok(Identity::from_info(&info))
     }
 
     /// Makes a round trip. The documented ACL has no `PING`, so this asks for a short section of `INFO`.
-    async fn ping(&self) -> RedisResult<()> {
+    pub(super) async fn ping(&self) -> RedisResult<()> {
         let mut inner = self.connection.inner.clone();
         inner.set_response_timeout(self.connection.reply_timeout(NODE_TIMEOUT));
         inner

@@ -49,6 +49,7 @@ const SCRIPT_COMMANDS: [&str; 11] = [
 
 /// An error, with the command that drew it. The same words can mean different things: an unknown
 /// `EVAL` has stored nothing, but an unknown `WAIT` follows a write.
+#[derive(Clone)]
 pub(super) struct Failure {
     /// The command's name, or `None` if the error is not the reply to a known one.
     command: Option<String>,
@@ -172,7 +173,8 @@ pub(super) fn api_error(failure: impl Into<Failure>) -> ApiError {
         }
         Some(_) if failure.is_demotion() => (
             Code::Unavailable,
-            "a failover interrupted the wait for copies; read the key to see if it has the write",
+            "a failover or a lost connection interrupted the wait for copies; read the key to see if it \
+             has the write",
         ),
         Some(_) if !failure.is_refusal() => (
             Code::Unavailable,

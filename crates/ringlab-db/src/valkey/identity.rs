@@ -3,16 +3,22 @@
 //! A proxy, a DNS name or a virtual IP can lead each new connection to another server. Around a
 //! failover, two servers can both call themselves the primary.
 
+use std::time::Instant;
+
 use redis::InfoDict;
 
-use super::replicas::is_replica;
+/// For how long a replica may hear nothing from its primary, which pings it every 10 seconds by
+/// default. It is shorter than the time for which writes wait for a replica that has gone.
+const SILENCE_SECONDS_MAX: u64 = 11;
 
 /// A server process, as it last described itself.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub(super) struct Identity {
     /// Changes when the server restarts.
     run_id: String,
     is_primary: bool,
+    /// Whether this is a replica that no longer hears from its primary.
+    has_lost_link: bool,
     /// Whether the server has been a primary, and so may hold writes of this gateway.
     has_been_primary: bool,
     is_clustered: bool,
@@ -20,21 +26,27 @@ pub(super) struct Identity {
     replication_id: String,
     /// The replication ID that the server had until it was promoted.
     promoted_from: Option<String>,
+    pub(super) described_at: Instant,
 }
 
 impl Identity {
+    /// Reads a reply to `INFO` that has just arrived.
     pub(super) fn from_info(info: &InfoDict) -> Self {
         // Since Redis 7.0, a primary that restarts from a snapshot also reports the snapshot's ID as
         // its previous one. Unlike a promoted replica, it has received nothing from another server.
         let has_replicated = info.get::<u64>("total_net_repl_input_bytes") != Some(0);
         let is_primary = !is_replica(info);
+        let is_linked = info.get::<String>("master_link_status").as_deref() == Some("up")
+            && info.get::<u64>("master_last_io_seconds_ago") <= Some(SILENCE_SECONDS_MAX);
         Self {
             run_id: info.get("run_id").unwrap_or_default(),
             is_primary,
+            has_lost_link: !is_primary && !is_linked,
             has_been_primary: is_primary,
             is_clustered: info.get("cluster_enabled") == Some(1),
             replication_id: info.get("master_replid").unwrap_or_default(),
             promoted_from: info.get("master_replid2").filter(|_| has_replicated),
+            described_at: Instant::now(),
         }
     }
 
@@ -44,6 +56,10 @@ impl Identity {
 
     pub(super) const fn is_primary(&self) -> bool {
         self.is_primary
+    }
+
+    pub(super) const fn has_lost_link(&self) -> bool {
+        self.has_lost_link
     }
 
     pub(super) const fn is_clustered(&self) -> bool {
@@ -81,4 +97,8 @@ impl Identity {
     pub(super) const fn may_replace(&self, current: &Self) -> bool {
         self.is_primary || self.is_clustered || !current.has_been_primary
     }
+}
+
+pub(super) fn is_replica(info: &InfoDict) -> bool {
+    info.get::<String>("role").as_deref() == Some("slave")
 }

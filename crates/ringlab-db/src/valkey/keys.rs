@@ -143,11 +143,8 @@ impl Backend for Gateway {
 
     fn check_ready(&self) -> ApiResult<()> {
         let topology = self.topology();
-        if topology.serves_all_keys()
-            && topology
-                .primaries()
-                .all(|node| node.replicas + 1 >= self.options.w)
-        {
+        let has_replicas = |node| self.unmet_wait(self.options.w, node).is_none();
+        if topology.serves_all_keys() && topology.primaries().all(has_replicas) {
             return Ok(());
         }
         Err(Code::Unavailable
@@ -156,11 +153,7 @@ impl Backend for Gateway {
     }
 
     fn usage(&self) -> Vec<Usage> {
-        vec![
-            self.waits.usage(),
-            self.key_waits.usage(),
-            self.listings.usage(),
-        ]
+        vec![self.listings.usage()]
     }
 }
 

@@ -1,20 +1,20 @@
 //! Discovers the topology.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::mem;
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use futures_util::future::join_all;
 use redis::{InfoDict, RedisResult, Value, cmd};
-use tokio::sync::watch;
 
 use super::addressing::{Addressing, EndpointType};
 use super::clock::Clock;
 use super::connections::Connections;
 use super::endpoint::{Address, Endpoint};
+use super::identity::Identity;
 use super::pool::lock;
 use super::read_probe::{KEY_PREFIX, probe_reads};
 use super::rejection::AT_MAXCLIENTS;
-use super::replicas::is_replica;
 use super::topology::{Node, Topology};
 use crate::Error;
 
@@ -23,7 +23,7 @@ pub(super) struct Monitor {
     probing: Probing,
     /// What the cluster's latest redirect of a probe has shown.
     endpoint_type: Mutex<Option<EndpointType>>,
-    latest: watch::Sender<Arc<Topology>>,
+    latest: RwLock<Arc<Topology>>,
 }
 
 /// What each refresh tests besides the topology.
@@ -35,7 +35,13 @@ pub(super) enum Probing {
 }
 
 /// Each node's reply to `INFO`, or the reason that it gave none.
-type Answers = BTreeMap<Address, Result<(Clock, InfoDict), String>>;
+type Answers = BTreeMap<Address, Result<Answer, String>>;
+
+struct Answer {
+    info: InfoDict,
+    server: Identity,
+    clock: Clock,
+}
 
 impl Monitor {
     pub(super) async fn connect(endpoint: Endpoint, probing: Probing) -> Result<Self, Error> {
@@ -43,7 +49,7 @@ impl Monitor {
             connections: Connections::new(endpoint),
             probing,
             endpoint_type: Mutex::default(),
-            latest: watch::Sender::new(Arc::new(Topology::new(String::new(), Vec::new()))),
+            latest: RwLock::new(Arc::new(Topology::new(String::new(), Vec::new()))),
         };
         let (seed, mut answers) = (&monitor.endpoint().seed, Answers::new());
         let topology = monitor.discover(seed, &mut answers).await;
@@ -65,14 +71,8 @@ impl Monitor {
 
     /// Returns the topology as of the last refresh.
     pub(super) fn topology(&self) -> Arc<Topology> {
-        self.latest.borrow().clone()
-    }
-
-    /// Returns once the topology meets `condition`.
-    pub(super) async fn wait_until(&self, condition: impl Fn(&Topology) -> bool) {
-        let mut topologies = self.latest.subscribe();
-        // This fails only if the sender is gone, and `self` owns that.
-        topologies.wait_for(|it| condition(it)).await.ok();
+        let latest = self.latest.read().unwrap_or_else(PoisonError::into_inner);
+        latest.clone()
     }
 
     /// Takes the topology from the first node that answers, preferring one that is not cut off from
@@ -130,8 +130,7 @@ impl Monitor {
 
     async fn discover(&self, source: &Address, answers: &mut Answers) -> Result<Topology, String> {
         self.ask([source], answers).await;
-        let (_, info) = answers[source].as_ref()?;
-        let is_clustered = info.get("cluster_enabled") == Some(1);
+        let is_clustered = answers[source].as_ref()?.server.is_clustered();
         let (description, mut nodes) = if is_clustered {
             let description = self
                 .describe(source)
@@ -146,9 +145,9 @@ impl Monitor {
         self.choose_addresses(&mut nodes, answers).await;
         for node in nodes.iter_mut().filter(|node| node.is_up()) {
             match &answers[&node.address] {
-                Ok((clock, info)) => {
-                    node.clock = *clock;
-                    node.update(info, self.endpoint().database());
+                Ok(answer) => {
+                    node.clock = answer.clock;
+                    node.update(&answer.server, &answer.info, self.endpoint().database());
                 }
                 Err(problem) => node.problem = Some(problem.clone()),
             }
@@ -226,8 +225,12 @@ impl Monitor {
         addresses.retain(|address| !answers.contains_key(address));
         let ask = |address: Address| async move {
             let info = self.connections.query(&address, &cmd("INFO")).await;
-            let info = info.map(|info| (Clock::from_info(&info), info));
-            (address, info.map_err(|error| error.to_string()))
+            let answer = info.map(|info| Answer {
+                server: Identity::from_info(&info),
+                clock: Clock::from_info(&info),
+                info,
+            });
+            (address, answer.map_err(|error| error.to_string()))
         };
         answers.extend(join_all(addresses.into_iter().map(ask)).await);
     }
@@ -245,23 +248,25 @@ impl Monitor {
     }
 
     async fn publish(&self, mut topology: Topology, answers: &Answers) -> Arc<Topology> {
-        let info_of = |node: &Node| Some(&answers.get(&node.address)?.as_ref().ok()?.1);
+        let server_of = |node: &Node| Some(&answers.get(&node.address)?.as_ref().ok()?.server);
         if self.probing == Probing::Reads {
-            let is_primary = |node: &Node| info_of(node).is_some_and(|info| !is_replica(info));
+            let is_primary = |node: &Node| server_of(node).is_some_and(Identity::is_primary);
             probe_reads(&self.connections, &mut topology, is_primary).await;
         }
         let listed: BTreeSet<_> = topology.nodes.iter().map(|node| &node.address).collect();
         self.connections.retain(|address| listed.contains(address));
         // A primary that has become a replica is dialled again, in case its address has moved.
         for node in topology.primaries() {
-            let is_demoted = info_of(node).is_some_and(is_replica);
+            let is_demoted = server_of(node).is_some_and(|server| !server.is_primary());
             if is_demoted || !(topology.clustered || topology.ready) {
                 self.connections.discard(&node.address);
             }
         }
         topology.continue_from(&self.topology());
         let topology = Arc::new(topology);
-        let previous = self.latest.send_replace(topology.clone());
+        let mut latest = self.latest.write().unwrap_or_else(PoisonError::into_inner);
+        let previous = mem::replace(&mut *latest, topology.clone());
+        drop(latest);
         if previous.serves_all_keys() && !topology.serves_all_keys() {
             tracing::warn!("some slots have no working primary; see `ringlab status`");
         }

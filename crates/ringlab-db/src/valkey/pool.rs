@@ -4,6 +4,7 @@
 //! never idle, and while it reaches a primary, the pool moves only to that primary's successor.
 
 use std::io;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -28,8 +29,7 @@ pub(super) enum Lane {
     Reads,
     /// One connection for all writes, which Valkey pauses during a planned failover.
     Writes,
-    /// A connection for each write that is followed by `WAIT` or `WAITAOF`. Those block their
-    /// connection, and cover only the writes made on it.
+    /// A connection for each batch of writes that is followed by `WAIT` or `WAITAOF`.
     Exclusive,
 }
 
@@ -71,6 +71,8 @@ pub(super) struct Connection {
     last_reply: Mutex<Instant>,
     /// Until when a write that has borrowed this connection may block it.
     blocked_until: Mutex<Option<Instant>>,
+    /// Whether the server has accepted a wait for copies on it.
+    pub(super) may_wait: AtomicBool,
     /// Held by a borrower while it waits for copies.
     pub(super) wait_turn: Arc<tokio::sync::Mutex<()>>,
 }
@@ -219,6 +221,7 @@ impl Pool {
             generation: self.generation.clone(),
             last_reply: Mutex::new(Instant::now()),
             blocked_until: Mutex::default(),
+            may_wait: AtomicBool::new(false),
             wait_turn: Arc::default(),
         });
         match lane {

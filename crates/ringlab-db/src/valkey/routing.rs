@@ -12,16 +12,21 @@ use redis::{Pipeline, RedisError, RedisResult, RetryMethod, Value};
 use tokio::time::error::Elapsed;
 use tokio::time::{Instant, sleep, timeout_at};
 
+use super::batches::{Deadlines, Outcome};
 use super::endpoint::{Address, NODE_TIMEOUT};
 use super::failure::Failure;
 use super::pool::Lane;
-use super::wait::{Wait, reply_time};
-use super::{Gateway, REFRESH_INTERVAL};
+use super::wait::{Progress, Wait, reply_time};
+use super::{Gateway, Options, REFRESH_INTERVAL};
+use crate::api_error::ApiResult;
 
 /// How long a request keeps trying. A write that is sent just before then may be answered later.
 const DEADLINE: Duration = Duration::from_secs(10);
 /// The same for a write to a cluster whose demoted primaries stay paused for 10 seconds.
 const LONG_PAUSE_DEADLINE: Duration = Duration::from_secs(15);
+/// How long a write that waits for all replicas may do that. It outlasts the time for which one that
+/// has gone is still expected, so that the write is delayed instead of failing.
+const ALL_COPIES_DEADLINE: Duration = Duration::from_secs(20);
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// Redirects to follow without a pause. It is enough for a stale slot map, a slot in migration, and
 /// that migration ending meanwhile.
@@ -32,7 +37,11 @@ pub(super) struct Request<'a> {
     gateway: &'a Gateway,
     pub(super) key: &'a [u8],
     started: Instant,
-    pub(super) deadline: Instant,
+    deadline: Instant,
+    /// The copies that a write needs.
+    w: u32,
+    /// The end of the last write's wait for copies, if it had one.
+    pub(super) progress: Option<Progress>,
     /// Whether a write has been sent and not refused.
     pub(super) may_have_written: bool,
     /// Whether a write that has run is repeated if a failover interrupts its wait for copies.
@@ -49,22 +58,6 @@ pub(super) enum Access {
     /// Commands that change nothing, but that Valkey pauses as if they were writes.
     PausableRead,
     Write,
-    /// A write, followed on the same connection by `WAIT` or `WAITAOF`.
-    WriteAndWait(Wait),
-}
-
-impl Access {
-    const fn is_write(self) -> bool {
-        matches!(self, Self::Write | Self::WriteAndWait(_))
-    }
-
-    const fn lane(self) -> Lane {
-        match self {
-            Self::Read | Self::ReadTransaction => Lane::Reads,
-            Self::PausableRead | Self::Write => Lane::Writes,
-            Self::WriteAndWait(_) => Lane::Exclusive,
-        }
-    }
 }
 
 /// Where a node has said to go instead.
@@ -82,22 +75,40 @@ impl<'a> Request<'a> {
             key,
             started,
             deadline: started + DEADLINE,
+            w: gateway.options.w,
+            progress: None,
             may_have_written: false,
             is_repeatable: false,
             has_unanswered_write: false,
         }
     }
 
-    pub(super) fn for_write(gateway: &'a Gateway, key: &'a [u8]) -> Self {
+    /// Begins a write, once its shard has enough replicas. `w` is the request's own number of copies.
+    pub(super) async fn for_write(
+        gateway: &'a Gateway,
+        key: &'a [u8],
+        w: Option<u32>,
+    ) -> ApiResult<Self> {
         let mut request = Self::new(gateway, key);
+        request.w = w.unwrap_or(request.w);
         if gateway.topology().stays_paused_after_failover() {
             request.deadline = request.started + LONG_PAUSE_DEADLINE;
         }
-        request
+        let deadline = request.copies_deadline();
+        gateway.await_replicas(key, request.w, deadline).await?;
+        request.renew_after_wait();
+        Ok(request)
     }
 
-    /// Runs some reads, one write or one transaction, and returns the replies, including any to a
-    /// wait. It calls `commands` once for each attempt.
+    /// Returns whether a write would now wait for copies.
+    pub(super) fn waits_for_copies(&self) -> bool {
+        let topology = self.gateway.topology();
+        let history = topology.history_of(self.key);
+        self.gateway.wait_for(self.w, history).is_some()
+    }
+
+    /// Runs some reads, one write or one transaction, and returns the replies. It calls `commands` once
+    /// for each attempt.
     pub(super) async fn execute(
         &mut self,
         mut commands: impl FnMut() -> Pipeline,
@@ -113,6 +124,9 @@ impl<'a> Request<'a> {
                 Ok(replies) => return Ok(replies),
                 Err(failure) => failure,
             };
+            if failure.is_demotion() {
+                self.renew_after_wait();
+            }
             if !(is_transient(&failure.error)
                 || failure.is_demotion()
                 || self.awaits_replica(&failure))
@@ -131,6 +145,19 @@ impl<'a> Request<'a> {
                 sleep(RETRY_PAUSE).await;
             }
         }
+    }
+
+    fn copies_deadline(&self) -> Instant {
+        match self.w {
+            Options::ALL_COPIES => self.started + ALL_COPIES_DEADLINE,
+            _ => self.deadline,
+        }
+    }
+
+    /// Leaves time for a few attempts after a wait for replicas that has outlasted the deadline.
+    fn renew_after_wait(&mut self) {
+        let renewed = self.copies_deadline().min(Instant::now() + NODE_TIMEOUT);
+        self.deadline = self.deadline.max(renewed);
     }
 
     /// Returns where to go next, if `failure` is a redirect from `sender` that can be followed at once.
@@ -165,7 +192,8 @@ impl<'a> Request<'a> {
         let may_be_unnoticed = self.started.elapsed() < 2 * REFRESH_INTERVAL;
         let topology = self.gateway.topology();
         topology.history_of(self.key).is_some_and(|history| {
-            history.before_disruption() > 0 || (may_be_unnoticed && history.expected() > 0)
+            let online = history.online;
+            online.before_disruption() > 0 || (may_be_unnoticed && online.expected() > 0)
         })
     }
 
@@ -180,80 +208,118 @@ impl<'a> Request<'a> {
         let asks = match access {
             _ if !is_ask => 0,
             Access::Read | Access::PausableRead => pipeline.len(),
-            Access::ReadTransaction | Access::Write | Access::WriteAndWait(_) => 1,
+            Access::ReadTransaction | Access::Write => 1,
         };
         if is_ask {
             pipeline = with_asking(&pipeline, asks);
         }
-        let (before_wait, had_written) = (pipeline.len(), self.may_have_written);
-        if let Access::WriteAndWait(wait) = access {
-            pipeline.add_command(wait.command());
-        }
-        let replies = self.exchange(address, &pipeline, access).await?;
+        let had_written = self.may_have_written;
+        let replies = match access {
+            Access::Read | Access::ReadTransaction => {
+                self.read(address, &pipeline, Lane::Reads).await?
+            }
+            Access::PausableRead => self.read(address, &pipeline, Lane::Writes).await?,
+            Access::Write => self.write(address, &pipeline).await?,
+        };
         let (mut values, mut refused_asking) = (Vec::new(), None);
         for (index, (command, reply)) in pipeline.cmd_iter().zip(replies).enumerate() {
-            if index == before_wait && !self.is_repeatable {
-                // A failed wait matters only if the script has written, which the caller can tell.
-                values.push(reply);
-                break;
-            }
             let reply = reply.extract_error();
             let reply = reply.map_err(|error| Failure::new(command, error));
             match reply {
                 _ if index < 2 * asks && index.is_multiple_of(2) => refused_asking = reply.err(),
                 Ok(value) => values.push(value),
-                Err(failure) if index < before_wait && !failure.is_refusal() => {
-                    self.has_unanswered_write = access.is_write();
+                Err(failure) if !failure.is_refusal() => {
+                    self.has_unanswered_write = matches!(access, Access::Write);
                     return Err(failure);
                 }
-                Err(failure) if index < before_wait => {
+                Err(failure) => {
                     self.may_have_written = had_written;
                     // Without `ASKING`, the node redirects the command back to where it came from.
                     return Err(refused_asking.unwrap_or(failure));
                 }
-                Err(failure) => return Err(failure),
             }
+        }
+        // For other writes, a failed wait matters only if the script has written, which the caller can tell.
+        if matches!(access, Access::Write)
+            && self.is_repeatable
+            && let Some(failure) = self.progress.as_ref().and_then(Progress::failure)
+        {
+            return Err(failure);
         }
         Ok(values)
     }
 
-    async fn exchange(
+    async fn read(
+        &self,
+        address: &Address,
+        commands: &Pipeline,
+        lane: Lane,
+    ) -> RedisResult<Vec<Value>> {
+        let read = async {
+            let connection = self
+                .gateway
+                .monitor
+                .connections
+                .lease(address, lane)
+                .await?;
+            connection.expect_blocking(lane, self.deadline);
+            connection.send(commands, NODE_TIMEOUT).await
+        };
+        timeout_at(self.deadline, read).await.map_err(timed_out)?
+    }
+
+    async fn write(
         &mut self,
         address: &Address,
         commands: &Pipeline,
-        access: Access,
-    ) -> RedisResult<Vec<Value>> {
-        let connections = &self.gateway.monitor.connections;
-        let (lane, deadline) = (access.lane(), self.deadline);
-        if !access.is_write() {
-            let read = async {
-                let connection = connections.lease(address, lane).await?;
-                connection.expect_blocking(lane, deadline);
-                connection.send(commands, NODE_TIMEOUT).await
-            };
-            return timeout_at(deadline, read).await.map_err(timed_out)?;
-        }
+    ) -> Result<Vec<Value>, Failure> {
         debug_assert!(!self.has_unanswered_write);
+        self.progress = None;
+        let Some(wait) = self.wait_at(address) else {
+            return Ok(self.write_without_wait(address, commands).await?);
+        };
+        let deadlines = Deadlines {
+            reply: self.deadline,
+            copies: self.copies_deadline(),
+        };
+        let batches = &self.gateway.batches;
+        match batches.send(address, wait, commands, deadlines).await {
+            Outcome::Unsent(failure) => Err(failure),
+            Outcome::Unanswered(error) => {
+                (self.may_have_written, self.has_unanswered_write) = (true, true);
+                Err(error.into())
+            }
+            Outcome::Answered(replies, progress) => {
+                (self.may_have_written, self.progress) = (true, Some(progress));
+                Ok(replies)
+            }
+        }
+    }
+
+    /// Returns what a write to `address` must wait for. Each attempt can reach another shard.
+    fn wait_at(&self, address: &Address) -> Option<Wait> {
+        let topology = self.gateway.topology();
+        let history = topology.history_at(address);
+        let history = history.or_else(|| topology.history_of(self.key));
+        self.gateway.wait_for(self.w, history)
+    }
+
+    async fn write_without_wait(
+        &mut self,
+        address: &Address,
+        commands: &Pipeline,
+    ) -> RedisResult<Vec<Value>> {
+        let (monitor, deadline) = (&self.gateway.monitor, self.deadline);
         let connect = async {
-            let mut connection = connections.lease(address, lane).await?;
-            connection.prepare_write(lane).await?;
-            connection.expect_blocking(lane, deadline);
+            let mut connection = monitor.connections.lease(address, Lane::Writes).await?;
+            connection.prepare_write(Lane::Writes).await?;
+            connection.expect_blocking(Lane::Writes, deadline);
             RedisResult::Ok(connection)
         };
         let connection = timeout_at(deadline, connect).await.map_err(timed_out)??;
         (self.may_have_written, self.has_unanswered_write) = (true, true);
-        let mut replies = connection.send(commands, reply_time(deadline)).await?;
-        if let (Access::WriteAndWait(wait), [written @ .., reply]) = (access, &mut replies[..])
-            && wait.lacks_copies(reply)
-            && !written.iter().any(|it| matches!(it, Value::ServerError(_)))
-        {
-            let extended = self
-                .gateway
-                .extend_wait(self.key, wait, &connection, reply, deadline);
-            Box::pin(extended).await?;
-        }
+        let replies = connection.send(commands, reply_time(deadline)).await?;
         self.has_unanswered_write = false;
-        connection.release();
         Ok(replies)
     }
 }

@@ -3,14 +3,11 @@
 use std::sync::atomic::Ordering;
 
 use redis::{Pipeline, Value, pipe};
-use ringlab_core::ring::hash::token;
 
 use super::failure::Failure;
 use super::routing::{Access, Request};
-use super::wait::Wait;
 use super::{Gateway, stamp};
 use crate::api_error::{ApiError, ApiResult, Code};
-use crate::backend::{Backend, Permit};
 
 pub(super) const NEEDS_SCRIPTS: &str = "conditional writes, counters, touch and imports of missing \
     keys need Lua scripts; check that Valkey has them, and allows the gateway's user EVAL and EVALSHA";
@@ -20,13 +17,10 @@ pub(super) struct Script {
     sha1: String,
 }
 
-/// The commands of one request for one key, and the copies that its write waits for.
+/// The commands of one write to one key.
 pub(super) struct Session<'a> {
     gateway: &'a Gateway,
     pub(super) request: Request<'a>,
-    pub(super) wait: Option<Wait>,
-    /// The shares of the limits on such waits.
-    _permits: Vec<Permit>,
 }
 
 /// The answer to a write that the primary did not refuse.
@@ -52,20 +46,8 @@ impl<'a> Session<'a> {
         key: &'a [u8],
         w: Option<u32>,
     ) -> ApiResult<Self> {
-        let request = Request::for_write(gateway, key);
-        let copies = w.unwrap_or(gateway.options.w);
-        let wait = gateway.wait_for(key, copies, request.deadline).await?;
-        let mut permits = Vec::new();
-        if wait.is_some() {
-            permits.push(gateway.key_waits.wait(token(key)).await?);
-            permits.push(gateway.waits.wait(gateway.shard_of(key)).await?);
-        }
-        Ok(Self {
-            gateway,
-            request,
-            wait,
-            _permits: permits,
-        })
+        let request = Request::for_write(gateway, key, w).await?;
+        Ok(Self { gateway, request })
     }
 
     /// Fails if the primary would refuse a write outside a script, but not inside one. This sends a
@@ -133,9 +115,9 @@ impl<'a> Session<'a> {
         &mut self,
         commands: impl FnMut() -> Pipeline,
     ) -> Result<Replies, Failure> {
-        let access = self.wait.map_or(Access::Write, Access::WriteAndWait);
-        let mut replies = self.request.execute(commands, access).await?;
-        let confirmation = self.wait.map_or(Ok(()), |wait| wait.check(replies.pop()));
+        let mut replies = self.request.execute(commands, Access::Write).await?;
+        let progress = self.request.progress.take();
+        let confirmation = progress.map_or(Ok(()), |progress| progress.check());
         Ok(Replies {
             last: replies.pop(),
             confirmation,

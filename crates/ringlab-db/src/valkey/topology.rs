@@ -8,7 +8,7 @@ use super::clock::Clock;
 use super::endpoint::Address;
 use super::expiry::ExpiryCommand;
 use super::identity::Identity;
-use super::replicas::{Replicas, is_replica};
+use super::replicas::Replicas;
 use super::slot::{SLOTS, slot_of};
 
 /// Enough to find a key even for a node that has one slot.
@@ -152,24 +152,57 @@ impl Topology {
         primary.map(|node| &node.history)
     }
 
+    /// Returns the same for the shard of the node at `address`. A redirect can lead to a replica that
+    /// has just been promoted, or to a primary that is importing its first slot.
+    pub(super) fn history_at(&self, address: &Address) -> Option<&Replicas> {
+        let mut nodes = self.known_primaries().chain(&self.nodes);
+        let node = nodes.find(|node| node.address == *address)?;
+        let primary = match &node.replica_of {
+            Some(id) => self.known_primaries().find(|other| other.id == *id)?,
+            None => node,
+        };
+        Some(&primary.history)
+    }
+
     /// Carries over each shard's history of replicas from the `earlier` topology.
     pub(super) fn continue_from(&mut self, earlier: &Self) {
-        let known = || earlier.known_primaries();
-        for node in &mut self.nodes {
-            let Some(&[first_slot, _]) = node.slots.first() else {
+        let reached = self.primaries().filter(|node| node.is_up()).count();
+        let is_cut_off = 2 * reached <= self.primaries().count();
+        for index in 0..self.nodes.len() {
+            let Some(before) = self.find_earlier_primary(&self.nodes[index], earlier) else {
                 continue;
             };
-            let same_node = known().find(|other| other.id == node.id);
-            let predecessor = || known().find(|other| other.serves(first_slot));
-            match same_node.or_else(predecessor) {
-                Some(before) if node.is_up() => node.history.continue_from(&before.history),
-                Some(before) => node.history = before.history.clone(),
-                None => {}
+            let node = &mut self.nodes[index];
+            if !node.is_up() {
+                node.history.suspend(&before.history);
+                continue;
+            }
+            node.history.continue_from(&before.history);
+            // The rest of the cluster may be promoting a replica, before this side notices the partition.
+            if is_cut_off {
+                node.history.prolong_grace();
             }
         }
+        let known = || earlier.known_primaries();
         let is_unassigned = |&[slot, _]: &[u16; 2]| !self.primaries().any(|node| node.serves(slot));
         let lacks_successor = |node: &&Node| node.slots.first().is_some_and(is_unassigned);
         self.former_primaries = known().filter(lacks_successor).cloned().collect();
+    }
+
+    /// Returns the primary that the shard of `node` had in the `earlier` topology, unless `node` is a
+    /// replica.
+    fn find_earlier_primary<'a>(&self, node: &Node, earlier: &'a Self) -> Option<&'a Node> {
+        let predecessor = || {
+            let &[slot, _] = node.slots.first()?;
+            let owner = earlier.known_primaries().find(|it| it.serves(slot))?;
+            // An owner that keeps other slots has only handed one to another shard.
+            let is_replaced = !self.primaries().any(|it| it.id == owner.id);
+            is_replaced.then_some(owner)
+        };
+        let without_slots = || earlier.node(&node.id).filter(|it| it.replica_of.is_none());
+        let same_node = earlier.known_primaries().find(|it| it.id == node.id);
+        let primary = same_node.or_else(predecessor).or_else(without_slots);
+        primary.filter(|_| node.replica_of.is_none())
     }
 
     pub(super) fn clock_of(&self, key: &[u8]) -> Clock {
@@ -287,7 +320,7 @@ impl Node {
         })
     }
 
-    pub(super) fn update(&mut self, info: &InfoDict, database: i64) {
+    pub(super) fn update(&mut self, server: &Identity, info: &InfoDict, database: i64) {
         let text = |name: &str| info.get::<String>(name).unwrap_or_default();
         let keyspace = text(&format!("db{database}"));
         self.keys = keyspace
@@ -297,8 +330,8 @@ impl Node {
         self.bytes = info.get("used_memory").unwrap_or_default();
         self.commands = info.get("total_commands_processed").unwrap_or_default();
         self.replicas = info.get("connected_slaves").unwrap_or_default();
-        self.history = Replicas::from_info(info);
-        self.run_id = text("run_id");
+        self.history = Replicas::new(server, info);
+        server.run_id().clone_into(&mut self.run_id);
         self.version = text("redis_version")
             .split('.')
             .flat_map(str::parse)
@@ -307,7 +340,7 @@ impl Node {
         let has_limit = info.get::<u64>("maxmemory") != Some(0);
         let policy = info.get::<String>("maxmemory_policy");
         self.eviction = policy.filter(|policy| has_limit && policy != "noeviction");
-        self.is_primary = !is_replica(info);
+        self.is_primary = server.is_primary();
         if text("loading") == "1" {
             self.problem = Some("it is loading its data".into());
         } else if !self.is_primary && !self.slots.is_empty() {
@@ -348,39 +381,4 @@ impl Node {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Builds a topology whose only node is a primary with the given slot range and replica count.
-    fn topology(id: &str, slots: &str, replicas: u32) -> Topology {
-        let line = format!("{id} 127.0.0.1:7000@17000 master - 0 0 1 connected {slots}");
-        let info = format!("run_id:{id}\r\nconnected_slaves:{replicas}\r\n");
-        let mut node = Node::parse(&line).unwrap();
-        node.update(&InfoDict::new(&info), 0);
-        Topology::new(line, vec![node])
-    }
-
-    /// Applies the topologies in order, and returns how many replicas the gateway then remembers
-    /// from before the failover. Returns 0 if it has seen no failover.
-    fn replicas_before_disruption(refreshes: impl IntoIterator<Item = Topology>) -> u32 {
-        let last = refreshes.into_iter().reduce(|earlier, mut topology| {
-            topology.continue_from(&earlier);
-            topology
-        });
-        last.unwrap().history_of(b"a").unwrap().before_disruption()
-    }
-
-    #[test]
-    fn a_failover_is_remembered_while_the_slots_have_no_primary() {
-        let old = || topology("old", "0-16383", 2);
-        let new = || topology("new", "0-16383", 0);
-        let unassigned = || topology("old", "", 0);
-        assert_eq!(replicas_before_disruption([old(), new()]), 2);
-        let before_promotion = [old(), unassigned(), unassigned(), new()];
-        assert_eq!(replicas_before_disruption(before_promotion), 2);
-        assert_eq!(replicas_before_disruption([old(), new(), unassigned()]), 2);
-        let after_promotion = [old(), new(), unassigned(), new()];
-        assert_eq!(replicas_before_disruption(after_promotion), 2);
-        assert_eq!(replicas_before_disruption([old(), unassigned(), old()]), 0);
-    }
-}
+mod tests;

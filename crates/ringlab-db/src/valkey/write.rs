@@ -155,7 +155,7 @@ impl Writer<'_> {
         {
             return Ok(());
         }
-        if self.session.wait.is_none() {
+        if !self.session.request.waits_for_copies() {
             return self.store(pipe().get_del(key)).await.map(drop);
         }
         // Deleting a missing key replicates nothing. Without a write to wait for, repeating a

@@ -17,7 +17,12 @@ impl Gateway {
         let topology = self.topology();
         let primaries = topology.primaries().filter(|node| node.fault().is_none());
         let refusals = join_all(primaries.map(|node| self.probe(node))).await;
-        refusals.into_iter().flatten().collect()
+        let lacks_replicas = |node: &Node| {
+            let wait = self.unmet_wait(self.options.w, node)?;
+            Some(format!("writes wait or fail: {}", wait.describe_lack(node)))
+        };
+        let waits = topology.primaries().filter_map(lacks_replicas);
+        refusals.into_iter().flatten().chain(waits).collect()
     }
 
     /// Overwrites a key only if it exists, which a random one does not. Valkey refuses that as it would

@@ -9,14 +9,12 @@ use crate::client::head;
 use crate::harness::TestServer;
 
 const MIB: usize = 1 << 20;
-const GATEWAY_LIMITS: [&str; 7] = [
-    "key_valkey_waits",
+const GATEWAY_LIMITS: [&str; 5] = [
     "key_writes",
     "read_batch_slots",
     "shard_buffer_bytes",
     "shard_requests",
     "sorted_bytes",
-    "valkey_waits",
 ];
 
 /// Returns the server's limits, after checking that each has its count of refusals.

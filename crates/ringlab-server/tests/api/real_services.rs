@@ -8,6 +8,7 @@ mod network;
 mod resending;
 mod pauses;
 mod failovers;
+mod replication;
 mod two_primaries;
 mod moved_address;
 mod addressing;
@@ -75,6 +76,16 @@ fn primary_and_replica() -> (Node, Node) {
 fn with_replica(primary: Node) -> (Node, Node) {
     let replica = replica_of(&primary);
     (primary, replica)
+}
+
+/// Disconnects the replicas of `primary`, or lets them connect again. They log in as `default`.
+fn allow_replicas(primary: &Node, is_allowed: bool) {
+    let sign = if is_allowed { '+' } else { '-' };
+    let rules = ["psync", "sync"].map(|command| format!("{sign}{command}"));
+    primary.run(("ACL", "SETUSER", "default", &rules));
+    if !is_allowed {
+        primary.run(("CLIENT", "KILL", "TYPE", "replica"));
+    }
 }
 
 fn replica_of(primary: &Node) -> Node {

@@ -150,14 +150,19 @@ fn a_missing_wait_is_not_taken_for_missing_scripts() {
     let server = gateway(primary.url());
     for headers in [&[ABSENT][..], &[]] {
         let response = server.send("PUT /v1/keys/a?w=2", headers, "tea");
-        let error = &response.assert(501).json()["error"];
-        assert!(
-            error["message"].to_string().contains("needs WAIT"),
-            "{error}"
-        );
-        assert_eq!(error["may_be_stored"], true);
-        // A second write without the script would have removed the stamp.
-        let stored: Vec<u8> = primary.query(("GET", "a"));
-        assert!(stored.starts_with(b"\xF5RL\x02\x01"));
+        let message = response.assert_refused(501, "unsupported");
+        assert!(message.contains("needs WAIT"), "{message}");
     }
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn a_write_that_may_not_wait_is_not_stored() {
+    let (primary, _replica) = primary_and_replica();
+    primary.run(("ACL", "SETUSER", "default", "-wait"));
+    let message = gateway(primary.url())
+        .put("a", "tea")
+        .assert_refused(403, "forbidden");
+    assert!(message.contains("run WAIT"), "{message}");
+    assert_eq!(primary.query::<u32>("DBSIZE"), 0);
 }

@@ -79,7 +79,7 @@ fn w_counts_the_replicas_that_confirm() {
         let response = server.call(&format!("DELETE /v1/keys/{TAG}?w=2"));
         assert_eq!(response.assert(503).json()["error"]["may_be_stored"], true);
     }
-    server.put(TAG, "ham").assert(204);
+    server.put(&format!("{TAG}?w=1"), "ham").assert(204);
 }
 
 /// Writes and reads back keys of one slot from several threads, with and without `WAIT`.

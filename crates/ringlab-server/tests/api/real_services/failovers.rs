@@ -8,7 +8,7 @@ use ringlab_server::valkey::Options;
 use ringlab_testkit::{Cluster, Node, free_port, wait_until};
 
 use super::relay::Relay;
-use super::{begin, gateway, primary_and_replica, put_if, replica_of};
+use super::{allow_replicas, begin, gateway, primary_and_replica, put_if, replica_of};
 use crate::client::Response;
 use crate::harness::TestServer;
 
@@ -87,6 +87,7 @@ fn demote_during_waits(cluster: &Cluster) {
 
     slow.signal("STOP");
     let put = begin(&server, "PUT /v1/keys/b?w=3", "jam");
+    wait_until("the put waits", || old.info("blocked_clients") == "1");
     let increment = begin(&server, "POST /v1/increment?w=3", count);
     wait_until("both writes wait", || old.info("blocked_clients") == "2");
     new.run(("CLUSTER", "FAILOVER"));
@@ -131,16 +132,6 @@ fn a_put_is_sent_again_after_a_demotion_just_before_its_wait() {
     }
 }
 
-/// Disconnects the replicas of `primary`, or lets them connect again. They log in as `default`.
-fn allow_replicas(primary: &Node, is_allowed: bool) {
-    let sign = if is_allowed { '+' } else { '-' };
-    let rules = ["psync", "sync"].map(|command| format!("{sign}{command}"));
-    primary.run(("ACL", "SETUSER", "default", &rules));
-    if !is_allowed {
-        primary.run(("CLIENT", "KILL", "TYPE", "replica"));
-    }
-}
-
 #[test]
 #[ignore = "needs other servers"]
 fn writes_wait_for_a_former_primary_that_is_slow_to_follow() {
@@ -167,7 +158,7 @@ fn writes_wait_for_a_former_primary_that_is_slow_to_follow() {
 #[test]
 #[ignore = "needs other servers"]
 fn writes_wait_for_a_replica_that_has_just_gone() {
-    for (key, min_replicas) in [("a?w=2", 0), ("a", 1)] {
+    for (key, min_replicas) in [("a?w=2", 0), ("a?w=1", 1)] {
         let (primary, _replica) = primary_and_replica();
         primary.run(("CONFIG", "SET", "min-replicas-to-write", min_replicas));
         let server = gateway(primary.url());

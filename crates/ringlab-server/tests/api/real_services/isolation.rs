@@ -3,7 +3,7 @@
 use ringlab_testkit::Node;
 use serde_json::json;
 
-use super::{begin, gateway, primary_and_replica};
+use super::{begin, gateway};
 use crate::client::Response;
 use crate::harness::TestServer;
 
@@ -43,19 +43,6 @@ fn one_key_takes_only_its_share_of_the_requests_and_operations() {
     let other = begin(&server, "GET /v1/keys/other", "");
     node.signal("CONT");
     Response::read(other).assert(404);
-}
-
-#[test]
-#[ignore = "nightly: needs other servers"]
-fn one_key_takes_only_its_share_of_the_waits_for_copies() {
-    let (primary, replica) = primary_and_replica();
-    let server = gateway(primary.url());
-    replica.signal("STOP");
-    let _requests = [(); 60].map(|()| begin(&server, "PUT /v1/keys/busy?w=2", "tea"));
-    server.wait_for(|| server.used("key_valkey_waits") == 24);
-    assert!(server.used("valkey_waits") <= 24);
-    replica.signal("CONT");
-    server.put("other?w=2", "jam").assert(204);
 }
 
 #[test]

@@ -28,7 +28,7 @@ fn follows_an_address_to_the_promoted_replica() {
 fn replaces_idle_connections_that_are_dropped_silently() {
     let (primary, _replica) = super::primary_and_replica();
     let (relay, server) = Relay::start(&primary);
-    for key in ["a", "a?w=2"] {
+    for key in ["a?w=1", "a"] {
         server.put(key, "tea").assert(204);
         // The gateway tests a connection that has been idle for over a second.
         thread::sleep(Duration::from_millis(1100));
@@ -49,7 +49,7 @@ fn replaces_idle_connections_that_are_dropped_silently() {
 fn a_conditional_write_that_loses_its_reply_may_be_stored() {
     let (primary, _replica) = super::primary_and_replica();
     let (relay, server) = Relay::start(&primary);
-    for key in ["a", "b?w=2"] {
+    for key in ["a?w=1", "b"] {
         let condition = server.put(key, "tea").assert(204).if_match();
         relay.loses_next_reply.store(true, SeqCst);
         let lost = put_if(&server, key, &condition, "jam");

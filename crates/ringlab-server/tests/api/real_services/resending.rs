@@ -37,10 +37,10 @@ fn a_write_that_a_proxy_holds_is_not_sent_again() {
     for (rule, put) in [("+@scripting", "EVAL"), ("-@scripting", "\nSET\r")] {
         node.run(("ACL", "SETUSER", "default", rule));
         for (target, body, command) in [
+            ("PUT /v1/keys/a?w=1", "late", put),
             ("PUT /v1/keys/a", "late", put),
-            ("PUT /v1/keys/a?w=2", "late", put),
+            ("DELETE /v1/keys/a?w=1", "", "UNLINK"),
             ("DELETE /v1/keys/a", "", "UNLINK"),
-            ("DELETE /v1/keys/a?w=2", "", "UNLINK"),
             ("POST /v1/batch", BATCH, put),
             ("POST /v1/admin/import", RECORD, put),
         ] {
@@ -101,7 +101,7 @@ fn a_write_that_is_refused_until_its_deadline_has_stored_nothing() {
     let (_primary, replica) = primary_and_replica();
     // With these delays, most of the deadlines fall between an attempt and its refusal.
     let writes = [
-        ("PUT /v1/keys/a", "tea", 700),
+        ("PUT /v1/keys/a?w=1", "tea", 700),
         ("PUT /v1/keys/a?w=2", "tea", 800),
         ("DELETE /v1/keys/a", "", 900),
         ("POST /v1/increment", r#"{"key":"a"}"#, 1000),
@@ -155,7 +155,7 @@ fn no_write_fails_because_its_idle_connection_was_closed() {
         // A write that races with the close may fail.
         thread::sleep(Duration::from_millis(300));
     };
-    for key in ["a", "a?w=2"] {
+    for key in ["a?w=1", "a"] {
         server.put(key, "1").assert(204);
         close_connections();
         server.put(key, "2").assert(204);

@@ -41,19 +41,18 @@ fn batch_statuses(response: Response) -> Vec<u64> {
 
 #[test]
 #[ignore = "nightly: needs other servers"]
-fn a_shard_that_loses_its_replica_takes_only_its_own_waits() {
+fn a_shard_that_loses_its_replica_holds_up_no_other() {
     let cluster = Cluster::start();
     let server = gateway(&cluster, |_| {});
-    let put = |tag, n| begin(&server, &format!("PUT /v1/keys/{tag}{n}?w=2"), "tea");
+    let put = |tag, n| begin(&server, &format!("PUT /v1/keys/{tag}{n}"), "tea");
     for tag in [STALLED, HEALTHY] {
-        server.wait_for(|| Response::read(put(tag, 0)).status == 204);
+        server.wait_for(|| server.put(&format!("{tag}?w=2"), "tea").status == 204);
     }
     cluster.nodes[3].signal("STOP");
     let _waiting = Vec::from_iter((0..40).map(|n| put(STALLED, n)));
-    server.wait_for(|| server.used("valkey_waits") == 32);
-    cluster.nodes[3].signal("KILL");
+    server.wait_for(|| server.used("shard_requests") == 40);
     Response::read(put(HEALTHY, 0)).assert(204);
-    assert_eq!(server.used("valkey_waits"), 32);
+    assert_eq!(server.used("shard_requests"), 40);
 }
 
 #[test]
@@ -76,7 +75,7 @@ fn a_shard_that_pauses_writes_leaves_slots_memory_and_connections() {
     Response::read(put(format!("{STALLED}large"), LARGE)).assert_refused(503, "overloaded");
     puts.extend((0..32).map(|n| put(format!("{STALLED}{n}?w=2"), 1)));
     puts.push(put(STALLED.to_owned(), 1));
-    server.wait_for(|| server.used("valkey_waits") == 32 && server.used("shard_requests") == 36);
+    server.wait_for(|| server.used("shard_requests") == 36);
     server.put(STALLED, "tea").assert_refused(503, "overloaded");
 
     Response::read(put(format!("{HEALTHY}?w=2"), LARGE)).assert(204);
@@ -87,9 +86,6 @@ fn a_shard_that_pauses_writes_leaves_slots_memory_and_connections() {
 
     // Had a request waited for the paused ones, they would have timed out by now.
     cluster.nodes[0].run(("CLIENT", "UNPAUSE"));
-    // Valkey 9.1.0 may not resume a paused pipeline until more arrives on its connection
-    // (valkey-io/valkey#4531). The puts with w=2 have their own connections, and make room for this one.
-    server.wait_for(|| server.put(STALLED, "tea").status == 204);
     assert_eq!(batch_statuses(Response::read(paused_batch)), [204; 256]);
     for put in puts {
         Response::read(put).assert(204);

@@ -123,7 +123,7 @@ fn deletes_from_a_full_server_with_any_w() {
     }
     primary.run(("CONFIG", "SET", "maxmemory", 1));
     server.put("c?w=2", "ham").assert_refused(507, "disk_full");
-    for key in ["a", "missing", "b?w=2", "empty?w=2", "missing?w=2"] {
+    for key in ["a?w=1", "missing?w=1", "b?w=2", "empty?w=2", "missing?w=2"] {
         server.call(&format!("DELETE /v1/keys/{key}")).assert(204);
     }
     assert_eq!(replica.query::<u32>("DBSIZE"), 0);
@@ -167,10 +167,10 @@ fn a_write_does_not_fetch_the_old_value() {
     let (primary, _replica) = super::primary_and_replica();
     let server = gateway(primary.url());
     for target in [
+        "PUT /v1/keys/a?w=1",
         "PUT /v1/keys/a",
-        "PUT /v1/keys/a?w=2",
+        "DELETE /v1/keys/a?w=1",
         "DELETE /v1/keys/a",
-        "DELETE /v1/keys/a?w=2",
     ] {
         primary.run(("SETRANGE", "a", 8 << 20, "x"));
         server.call(target).assert(204);

@@ -11,7 +11,7 @@ use crate::harness::TestServer;
 /// Checks that the gateway writes to `primary` with and without a wait, and reads from it.
 #[track_caller]
 fn assert_uses(server: &TestServer, primary: &Node) {
-    for key in ["a", "a?w=2"] {
+    for key in ["a?w=1", "a?w=2"] {
         primary.run(("SET", "a", "tea"));
         assert_eq!(server.get("a").assert(200).text(), "tea");
         server.put(key, "jam").assert(204);
@@ -72,7 +72,7 @@ fn losing_a_connection_for_writes_does_not_move_the_gateway() {
         primary.run(("CLIENT", "KILL", "ID", line.split(['=', ' ']).nth(1)));
     }
     // A write that races with the close may fail.
-    server.wait_for(|| server.put("a", "ham").status == 204);
+    server.wait_for(|| server.put("a?w=1", "ham").status == 204);
     assert_uses(&server, &primary);
     assert_eq!(other.query::<u32>("DBSIZE"), 0);
 }

@@ -1,0 +1,205 @@
+//! By default, a write waits for every replica that its shard has or just had.
+
+use std::net::TcpStream;
+use std::sync::atomic::Ordering::SeqCst;
+use std::time::Duration;
+
+use ringlab_testkit::{Cluster, Node, wait_until};
+use serde_json::{Value, json};
+
+use super::relay::Relay;
+use super::{allow_replicas, begin, gateway, primary_and_replica, replica_of, volatile};
+use crate::client::Response;
+use crate::harness::{TestServer, statuses};
+
+/// Longer than one `WAIT`, and than the gateway needs to notice that a replica has gone.
+const PATIENCE: Duration = Duration::from_secs(3);
+
+#[track_caller]
+fn assert_unanswered(requests: &[TcpStream]) {
+    std::thread::sleep(PATIENCE);
+    for request in requests {
+        request.set_nonblocking(true).unwrap();
+        assert!(request.peek(&mut [0]).is_err(), "a write has been answered");
+        request.set_nonblocking(false).unwrap();
+    }
+}
+
+fn calls(node: &Node, command: &str) -> u32 {
+    let statistics: String = node.query(("INFO", "commandstats"));
+    let (_, rest) = statistics
+        .split_once(&format!("cmdstat_{command}:calls="))
+        .unwrap();
+    rest.split(',').next().unwrap().parse().unwrap()
+}
+
+fn puts(count: u32, value: &str) -> Vec<Value> {
+    let put = |n| json!({"op": "put", "key": format!("k{n}"), "value": value});
+    (0..count).map(put).collect()
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn every_kind_of_write_waits_for_every_replica() {
+    for start in [Node::start, Node::start_oldest] {
+        let [primary, quick, slow] = [(); 3].map(|()| start(&[]));
+        quick.follow(&primary);
+        slow.follow(&primary);
+        let server = gateway(primary.url());
+        for key in ["deleted", "touched"] {
+            server.put(key, "tea").assert(204);
+        }
+        slow.signal("STOP");
+        let requests = [
+            ("PUT /v1/keys/put", "tea"),
+            ("DELETE /v1/keys/deleted", ""),
+            ("DELETE /v1/keys/missing", ""),
+            ("POST /v1/increment", r#"{"key":"count"}"#),
+            ("POST /v1/touch", r#"{"key":"touched","ttl":600}"#),
+        ]
+        .map(|(target, body)| begin(&server, target, body));
+        server.put("other?w=2", "tea").assert(204);
+        assert_unanswered(&requests);
+        slow.signal("CONT");
+        let statuses = requests.map(|request| Response::read(request).status);
+        assert_eq!(statuses, [204, 204, 204, 200, 200]);
+        assert_eq!(slow.query::<u32>(("GET", "count")), 1);
+    }
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn a_gateway_with_a_w_of_one_waits_for_no_replica() {
+    let (primary, replica) = primary_and_replica();
+    let server = TestServer::with(1, |config| {
+        config.backend.insert(volatile(primary.url())).w = 1;
+    });
+    replica.signal("STOP");
+    server.put("a", "tea").assert(204);
+    assert!(
+        !primary
+            .query::<String>(("INFO", "commandstats"))
+            .contains("cmdstat_wait")
+    );
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn concurrent_writes_share_a_wait_but_not_their_results() {
+    let (primary, replica) = primary_and_replica();
+    let server = gateway(primary.url());
+    server.put("k1", "tea").assert(204);
+    primary.run(("RPUSH", "k0", "job"));
+    let mut operations = puts(200, "");
+    operations[1]["if_none_match"] = json!("*");
+    let statuses = statuses(&server.batch(operations));
+    assert_eq!(statuses[..2], [409, 412]);
+    assert_eq!(statuses[2..], [204; 198]);
+    assert_eq!(replica.query::<u32>("DBSIZE"), 200);
+    assert!(calls(&primary, "wait") < 100, "{}", calls(&primary, "wait"));
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn a_long_batch_of_writes_resumes_after_a_pause() {
+    let (primary, _replica) = primary_and_replica();
+    let server = gateway(primary.url());
+    server.put("a", "tea").assert(204);
+    primary.run(("CLIENT", "PAUSE", 1000, "WRITE"));
+    let results = server.batch(puts(100, &"A".repeat(1000)));
+    assert_eq!(statuses(&results), [204; 100]);
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn a_primary_acknowledges_nothing_that_its_successor_lacks() {
+    let (old, new) = primary_and_replica();
+    let other = replica_of(&old);
+    let (relay, server) = Relay::start(&old);
+    server.put("a", "tea").assert(204);
+
+    // As in `SENTINEL FAILOVER`, the old primary is neither paused nor told.
+    new.run(("REPLICAOF", "NO", "ONE"));
+    let early = begin(&server, "PUT /v1/keys/early", "jam");
+    other.follow(&new);
+    server.wait_for(|| server.nodes("replicas") == [0]);
+    let requests = [early, begin(&server, "PUT /v1/keys/late", "ham")];
+    assert_unanswered(&requests);
+    server.call("GET /readyz").assert(503);
+    let refusals = server.status()["write_refusals"].to_string();
+    assert!(refusals.contains("needs 3 copies"), "{refusals}");
+
+    old.follow(&new);
+    relay.target.store(new.port, SeqCst);
+    for request in requests {
+        Response::read(request).assert(204);
+    }
+    assert_eq!(new.query::<u32>("DBSIZE"), 3);
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn a_replica_that_is_detached_for_a_moment_acknowledges_nothing() {
+    let (primary, replica) = primary_and_replica();
+    let server = gateway(replica.url());
+    replica.run(("REPLICAOF", "NO", "ONE"));
+    let put = [begin(&server, "PUT /v1/keys/a", "tea")];
+    assert_unanswered(&put);
+    replica.follow(&primary);
+    let [put] = put;
+    Response::read(put).assert(503);
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn writes_wait_for_a_replica_that_returns() {
+    let (primary, replica) = primary_and_replica();
+    let server = gateway(primary.url());
+    allow_replicas(&primary, false);
+    server.wait_for(|| server.nodes("replicas") == [0]);
+    let put = [begin(&server, "PUT /v1/keys/a", "tea")];
+    assert_unanswered(&put);
+    assert_eq!(primary.query::<u32>("DBSIZE"), 0);
+    allow_replicas(&primary, true);
+    let [put] = put;
+    Response::read(put).assert(204);
+    assert_eq!(replica.query::<u32>("DBSIZE"), 1);
+}
+
+#[test]
+#[ignore = "nightly: needs other servers"]
+fn no_write_fails_when_a_replica_dies_or_freezes() {
+    for signal in ["KILL", "STOP"] {
+        let (primary, replica) = primary_and_replica();
+        let cluster = Cluster::start();
+        let servers = [primary.url(), cluster.url()].map(gateway);
+        for server in &servers {
+            server.put("b", "0").assert(204);
+        }
+        replica.signal(signal);
+        cluster.nodes[3].signal(signal);
+        let begin = |server| begin(server, "POST /v1/increment", r#"{"key":"b"}"#);
+        let requests = servers.each_ref().map(begin);
+        assert_unanswered(&requests);
+        for (request, server) in requests.into_iter().zip(&servers) {
+            assert_eq!(Response::read(request).assert(200).json()["value"], 1);
+            server.wait_for(|| server.call("GET /readyz").status == 200);
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn a_cancelled_write_does_not_affect_those_beside_it() {
+    let (primary, replica) = primary_and_replica();
+    let server = gateway(primary.url());
+    server.put("a", "tea").assert(204);
+    replica.signal("STOP");
+    let put = |n| begin(&server, &format!("PUT /v1/keys/k{n}"), "tea");
+    let mut requests = Vec::from_iter((0..20).map(put));
+    wait_until("the puts have run", || primary.query::<u32>("DBSIZE") == 21);
+    let last = requests.pop().unwrap();
+    drop(requests);
+    replica.signal("CONT");
+    Response::read(last).assert(204);
+}
