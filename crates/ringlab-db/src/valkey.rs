@@ -16,6 +16,7 @@ mod pool;
 mod connections;
 mod read_probe;
 mod monitor;
+mod server_check;
 mod failure;
 mod routing;
 mod keys;

@@ -184,6 +184,7 @@ impl Queue {
     async fn connect(&self) -> Result<Lease<'_>, Failure> {
         let connections = &self.monitor.connections;
         let mut connection = connections.lease(&self.address, Lane::Exclusive).await?;
+        self.monitor.check_server(&connection).await?;
         connection.prepare_write(Lane::Exclusive).await?;
         // A wait that is forbidden or disabled must fail before the writes are stored.
         if !connection.may_wait() {

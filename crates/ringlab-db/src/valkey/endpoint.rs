@@ -42,7 +42,7 @@ pub(super) struct Endpoint {
     /// The node that the URL names.
     pub(super) seed: Address,
     info: ConnectionInfo,
-    options: Options,
+    pub(super) options: Options,
     tls: Option<TlsCertificates>,
 }
 

@@ -3,7 +3,7 @@
 //! A proxy, a DNS name or a virtual IP can lead each new connection to another server. Around a
 //! failover, two servers can both call themselves the primary.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use redis::InfoDict;
 
@@ -27,6 +27,7 @@ pub(super) struct Identity {
     /// The replication ID that the server had until it was promoted.
     promoted_from: Option<String>,
     pub(super) described_at: Instant,
+    uptime: Option<Duration>,
 }
 
 impl Identity {
@@ -47,6 +48,7 @@ impl Identity {
             replication_id: info.get("master_replid").unwrap_or_default(),
             promoted_from: info.get("master_replid2").filter(|_| has_replicated),
             described_at: Instant::now(),
+            uptime: info.get("uptime_in_seconds").map(Duration::from_secs),
         }
     }
 
@@ -84,6 +86,14 @@ impl Identity {
     pub(super) fn continues(&self, other: &Self) -> bool {
         let is_successor = self.promoted_from.as_ref() == Some(&other.replication_id);
         self.is_primary && (self.is_same_server(other) || is_successor)
+    }
+
+    /// Returns whether this process has started since `other` was described, to within the second in
+    /// which uptimes are counted.
+    pub(super) fn has_started_since(&self, other: &Self) -> bool {
+        let elapsed = self.described_at.duration_since(other.described_at);
+        let is_shorter = |uptime| uptime <= elapsed + Duration::from_secs(1);
+        self.uptime.is_some_and(is_shorter)
     }
 
     /// Returns whether this server is a primary that requests should not leave for `other`.

@@ -69,6 +69,11 @@ impl Monitor {
         &self.connections.endpoint
     }
 
+    /// A gateway that waits for no replica uses any primary.
+    pub(super) fn distrusts_restarts(&self) -> bool {
+        self.endpoint().options.w > 1
+    }
+
     /// Returns the topology as of the last refresh.
     pub(super) fn topology(&self) -> Arc<Topology> {
         let latest = self.latest.read().unwrap_or_else(PoisonError::into_inner);
@@ -262,7 +267,13 @@ impl Monitor {
                 self.connections.discard(&node.address);
             }
         }
-        topology.continue_from(&self.topology());
+        let earlier = self.topology();
+        if self.distrusts_restarts()
+            && let Some(server) = topology.nodes.first().and_then(server_of)
+        {
+            topology.distrust_restart(server, &earlier);
+        }
+        topology.continue_from(&earlier);
         let topology = Arc::new(topology);
         let mut latest = self.latest.write().unwrap_or_else(PoisonError::into_inner);
         let previous = mem::replace(&mut *latest, topology.clone());

@@ -118,6 +118,16 @@ impl Replicas {
         *self = history;
     }
 
+    /// Returns whether `server` has started as the primary of this replicated shard since it last had
+    /// one. It then cannot know whether a replica has been promoted meanwhile, except in a cluster.
+    pub(super) fn is_restart(&self, server: &Identity) -> bool {
+        let is_new = |last: &Identity| !server.continues(last) && server.has_started_since(last);
+        server.is_primary()
+            && !server.is_clustered()
+            && self.server.as_ref().is_some_and(is_new)
+            && self.in_sync.expected() > 0
+    }
+
     /// Starts the grace period again, unless it has ended.
     pub(super) fn prolong_grace(&mut self) {
         let before = self.in_sync.before_disruption();

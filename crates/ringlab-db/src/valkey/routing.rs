@@ -255,13 +255,14 @@ impl<'a> Request<'a> {
         commands: &Pipeline,
         lane: Lane,
     ) -> RedisResult<Vec<Value>> {
+        let monitor = &self.gateway.monitor;
         let read = async {
-            let connection = self
-                .gateway
-                .monitor
-                .connections
-                .lease(address, lane)
-                .await?;
+            let connection = monitor.connections.lease(address, lane).await?;
+            monitor.check_server(&connection).await?;
+            // The other lane only prepares a write, or follows up a read.
+            if lane == Lane::Reads {
+                monitor.check_link(&connection)?;
+            }
             connection.expect_blocking(lane, self.deadline);
             connection.send(commands, NODE_TIMEOUT).await
         };
@@ -312,6 +313,7 @@ impl<'a> Request<'a> {
         let (monitor, deadline) = (&self.gateway.monitor, self.deadline);
         let connect = async {
             let mut connection = monitor.connections.lease(address, Lane::Writes).await?;
+            monitor.check_server(&connection).await?;
             connection.prepare_write(Lane::Writes).await?;
             connection.expect_blocking(Lane::Writes, deadline);
             RedisResult::Ok(connection)

@@ -9,6 +9,7 @@ use super::endpoint::Address;
 use super::expiry::ExpiryCommand;
 use super::identity::Identity;
 use super::replicas::Replicas;
+use super::server_check::RESTARTED_ALONE;
 use super::slot::{SLOTS, slot_of};
 
 /// Enough to find a key even for a node that has one slot.
@@ -162,6 +163,18 @@ impl Topology {
             None => node,
         };
         Some(&primary.history)
+    }
+
+    /// Marks a primary as down for as long as it has had no replica since it restarted.
+    pub(super) fn distrust_restart(&mut self, server: &Identity, earlier: &Self) {
+        if let ([node], [before]) = (&mut self.nodes[..], &earlier.nodes[..])
+            && node.is_up()
+            && node.replicas == 0
+            && before.history.is_restart(server)
+        {
+            (node.problem, node.reads) = (Some(RESTARTED_ALONE.to_owned()), Reads::Untested);
+            self.ready = false;
+        }
     }
 
     /// Carries over each shard's history of replicas from the `earlier` topology.

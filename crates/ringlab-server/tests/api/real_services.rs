@@ -10,6 +10,7 @@ mod pauses;
 mod failovers;
 mod replication;
 mod two_primaries;
+mod stale_servers;
 mod moved_address;
 mod addressing;
 mod readiness;

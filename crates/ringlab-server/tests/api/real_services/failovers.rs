@@ -26,8 +26,6 @@ fn reads_move_to_the_new_primary_with_the_first_write() {
         let (relay, server) = Relay::start(&old);
         old.run(("SET", "a", "tea"));
         demote(&old);
-        // The demoted primary has every write so far, so reads need not wait for the address to move.
-        assert_eq!(server.get("a").assert(200).text(), "tea");
         relay.target.store(new.port, SeqCst);
         server.put(key, "jam").assert(204);
         assert_eq!(server.get("a").assert(200).text(), "jam");
@@ -60,14 +58,13 @@ fn reads_do_not_return_to_the_former_primary() {
 #[test]
 #[ignore = "needs other servers"]
 fn a_gateway_that_has_only_seen_replicas_reads_from_any() {
-    let (first, second) = (Node::start(&[]), Node::start(&[]));
-    second.run(("SET", "a", "tea"));
-    demote(&first);
-    demote(&second);
+    let (primary, first) = primary_and_replica();
+    primary.run(("SET", "a", "tea"));
+    let second = replica_of(&primary);
     let (relay, server) = Relay::start(&first);
-    server.get("a").assert(404);
+    server.get("missing").assert(404);
     relay.target.store(second.port, SeqCst);
-    relay.close_connections();
+    drop(first);
     assert_eq!(server.get("a").assert(200).text(), "tea");
 }
 

@@ -169,7 +169,8 @@ fn paused_writes_are_not_taken_for_a_dead_primary() {
 #[test]
 #[ignore = "nightly: needs other servers"]
 fn a_gateway_that_stays_still_leaves_a_primary_that_goes_silent() {
-    let ((primary, _replica), other) = (primary_and_replica(), Node::start(&[]));
+    let ((primary, _replica), (other, _its_replica)) =
+        (primary_and_replica(), primary_and_replica());
     let (relay, server) = Relay::start(&primary);
     relay.target.store(other.port, SeqCst);
     server.put("a?w=2", "tea").assert(204);

@@ -1,0 +1,46 @@
+//! Keeps requests away from a server that may not have the shard's latest writes.
+//!
+//! These checks never move the gateway. Their errors count as an outage, so a request tries again until
+//! its deadline, and succeeds if the server recovers or the address moves meanwhile.
+
+use std::io;
+
+use redis::RedisResult;
+
+use super::connections::Lease;
+use super::monitor::Monitor;
+use super::topology::Node;
+
+pub(super) const RESTARTED_ALONE: &str = "it has restarted without its replicas, one of which may have \
+    taken its place; make it a replica or give it one, or restart this gateway if it is the right primary";
+const LOST_LINK: &str = "it is a replica that has lost its link to the primary, so its values may be \
+    stale; use the primary, or restore the link";
+
+impl Monitor {
+    /// Fails if the server of `connection` should get no request. It may be too new to be in the topology.
+    pub(super) async fn check_server(&self, connection: &Lease<'_>) -> RedisResult<()> {
+        let (topology, server) = (self.topology(), connection.server());
+        let is_restart = |node: &Node| node.history.is_restart(server);
+        if self.distrusts_restarts() && topology.primaries().any(is_restart) {
+            return Err(io::Error::other(RESTARTED_ALONE).into());
+        }
+        Ok(())
+    }
+
+    /// Fails if the server of `connection` is a replica that receives no writes.
+    ///
+    /// Every refresh closes the connections to a replica, so what it said on this one is recent, unless
+    /// it has been promoted since.
+    pub(super) fn check_link(&self, connection: &Lease<'_>) -> RedisResult<()> {
+        let server = connection.server();
+        // In a cluster, a replica redirects reads.
+        if !server.has_lost_link() || server.is_clustered() {
+            return Ok(());
+        }
+        let is_promoted = |node: &Node| node.is_primary && node.run_id == server.run_id();
+        if self.topology().primaries().any(is_promoted) {
+            return Ok(());
+        }
+        Err(io::Error::other(LOST_LINK).into())
+    }
+}
