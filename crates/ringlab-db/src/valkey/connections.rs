@@ -65,7 +65,24 @@ impl Connections {
     /// Moves to a new primary if `address` now leads to one. Otherwise the new connection is kept if the
     /// pool has none for writes, so that they need not share that for reads once the address has moved.
     pub(super) async fn follow(&self, address: &Address) -> RedisResult<()> {
-        self.connect(address, Lane::Writes).await.map(drop)
+        if self.connect(address, Lane::Writes).await?.is_some() {
+            return Ok(());
+        }
+        // A proxy that alternates between two servers may lead every check to the same one.
+        if let Some(own) = self.with_pool(address, |pool| pool.server().cloned())
+            && let Ok(Some(found)) = timeout(SEARCH_TIME, self.search(address, &own)).await
+        {
+            self.with_pool(address, |pool| pool.add(found, Lane::Writes));
+        }
+        Ok(())
+    }
+
+    /// Returns whether `address` has long led only to another primary than its pool's.
+    pub(super) fn is_left_behind(&self, address: &Address) -> bool {
+        let pools = lock(&self.pools);
+        pools
+            .get(address)
+            .is_some_and(|pool| pool.absence.is_left_behind())
     }
 
     /// Returns the addresses that lead new connections to another server than their pool's.

@@ -11,6 +11,31 @@ use super::identity::Identity;
 const MEMORY: Duration = Duration::from_secs(10);
 /// How long an address may lead to a replica during an ordinary failover, until a proxy catches up.
 const FAILOVER_TIME: Duration = Duration::from_secs(3);
+/// How long an address may lead only to another primary. Sentinel demotes a former primary that has
+/// restarted within less.
+const ABSENCE_MAX: Duration = Duration::from_secs(15);
+
+/// The connections that have reached another primary, since the last that reached the gateway's own.
+///
+/// Unlike a [`Diversion`], this does not fade. An address that stops answering has not come back.
+#[derive(Default)]
+pub(super) struct Absence {
+    since: Option<Instant>,
+    is_left_behind: bool,
+}
+
+impl Absence {
+    /// Records that a connection has just reached another primary.
+    pub(super) fn extend(&mut self) {
+        let since = self.since.get_or_insert_with(Instant::now);
+        self.is_left_behind = since.elapsed() >= ABSENCE_MAX;
+    }
+
+    /// Returns whether the address has clearly moved for good.
+    pub(super) const fn is_left_behind(&self) -> bool {
+        self.is_left_behind
+    }
+}
 
 pub(super) struct Diversion {
     /// The server that the latest diverted connection has reached.

@@ -9,6 +9,7 @@ use ringlab_core::store::api::{Increment, Page, Quorum, Scan, Touch, Versions, W
 use tokio::time::sleep;
 
 use super::Gateway;
+use super::address_check::check_not_left_behind;
 use super::read::versions;
 use super::script::NEEDS_SCRIPTS;
 use crate::api_error::{ApiError, ApiResult, Code, Remedy};
@@ -143,6 +144,7 @@ impl Backend for Gateway {
 
     fn check_ready(&self) -> ApiResult<()> {
         let topology = self.topology();
+        check_not_left_behind(&topology)?;
         let has_replicas = |node| self.unmet_wait(self.options.w, node).is_none();
         if topology.serves_all_keys() && topology.primaries().all(has_replicas) {
             return Ok(());

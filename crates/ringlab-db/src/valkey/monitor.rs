@@ -7,9 +7,11 @@ use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use futures_util::future::join_all;
 use redis::{InfoDict, RedisResult, Value, cmd};
 
+use super::address_check::LEFT_BEHIND;
 use super::addressing::{Addressing, EndpointType};
 use super::clock::Clock;
 use super::connections::Connections;
+use super::diversion::Absence;
 use super::endpoint::{Address, Endpoint};
 use super::identity::Identity;
 use super::pool::lock;
@@ -23,6 +25,8 @@ pub(super) struct Monitor {
     probing: Probing,
     /// What the cluster's latest redirect of a probe has shown.
     endpoint_type: Mutex<Option<EndpointType>>,
+    /// In a cluster, how long the address in the URL has led to other data.
+    pub(super) seed_absence: Mutex<Absence>,
     latest: RwLock<Arc<Topology>>,
 }
 
@@ -49,6 +53,7 @@ impl Monitor {
             connections: Connections::new(endpoint),
             probing,
             endpoint_type: Mutex::default(),
+            seed_absence: Mutex::default(),
             latest: RwLock::new(Arc::new(Topology::new(String::new(), Vec::new()))),
         };
         let (seed, mut answers) = (&monitor.endpoint().seed, Answers::new());
@@ -274,11 +279,18 @@ impl Monitor {
             topology.distrust_restart(server, &earlier);
         }
         topology.continue_from(&earlier);
+        topology.is_left_behind = if topology.clustered {
+            lock(&self.seed_absence).is_left_behind()
+        } else {
+            self.connections.is_left_behind(&self.endpoint().seed)
+        };
         let topology = Arc::new(topology);
         let mut latest = self.latest.write().unwrap_or_else(PoisonError::into_inner);
         let previous = mem::replace(&mut *latest, topology.clone());
         drop(latest);
-        if previous.serves_all_keys() && !topology.serves_all_keys() {
+        if topology.is_left_behind && !previous.is_left_behind {
+            tracing::error!("{LEFT_BEHIND}");
+        } else if previous.serves_all_keys() && !topology.serves_all_keys() {
             tracing::warn!("some slots have no working primary; see `ringlab status`");
         }
         topology

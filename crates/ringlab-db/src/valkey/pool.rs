@@ -11,7 +11,7 @@ use std::time::Duration;
 use redis::aio::MultiplexedConnection;
 use tokio::time::Instant;
 
-use super::diversion::Diversion;
+use super::diversion::{Absence, Diversion};
 use super::endpoint::{Address, NODE_TIMEOUT};
 use super::identity::Identity;
 
@@ -45,6 +45,7 @@ pub(super) struct Pool {
     generation: Arc<()>,
     /// The last server that the pool has declined to move to, since it last moved.
     declined: Option<Diversion>,
+    pub(super) absence: Absence,
     openings: Arc<Openings>,
 }
 
@@ -126,6 +127,7 @@ impl Pool {
             return None;
         }
         server.update(&candidate.server);
+        self.absence = Absence::default();
         Some(self.insert(candidate, lane))
     }
 
@@ -152,6 +154,7 @@ impl Pool {
                 self.declined = None;
             }
         }
+        self.absence = Absence::default();
         Ok(self.insert(candidate, Lane::Reads))
     }
 
@@ -181,6 +184,9 @@ impl Pool {
                 "the address also leads to a server that has not taken over from the current \
                  primary, so the gateway stays; to move it, stop or demote that primary"
             );
+        }
+        if candidate.server.is_primary() {
+            self.absence.extend();
         }
         self.declined = Some(Diversion::after(last, candidate.server));
         Ok(())

@@ -9,6 +9,7 @@ use redis::{Cmd, Value, pipe};
 use ringlab_core::store::api::{Object, Versions};
 use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
 
+use super::address_check::check_not_left_behind;
 use super::expiry::{ExpiryCommand, MISSING, deadline};
 use super::keys::CONTEXT;
 use super::routing::{Access, Request};
@@ -90,10 +91,12 @@ impl Gateway {
     }
 
     async fn get_start(&self, key: &[u8], bytes: usize) -> ApiResult<Option<Found>> {
+        let topology = self.topology();
+        check_not_left_behind(&topology)?;
         let mut reader = Reader {
             gateway: self,
             request: Request::new(self, key),
-            expiry: self.topology().expiry_command(),
+            expiry: topology.expiry_command(),
         };
         let (bytes, millis) = reader.read(bytes).await?;
         let stored = bytes.filter(|_| millis != MISSING);

@@ -12,6 +12,7 @@ use redis::{Pipeline, RedisError, RedisResult, RetryMethod, Value};
 use tokio::time::error::Elapsed;
 use tokio::time::{Instant, sleep, timeout_at};
 
+use super::address_check::check_not_left_behind;
 use super::batches::{Deadlines, Outcome};
 use super::endpoint::{Address, NODE_TIMEOUT};
 use super::failure::Failure;
@@ -96,6 +97,7 @@ impl<'a> Request<'a> {
         }
         let deadline = request.copies_deadline();
         gateway.await_replicas(key, request.w, deadline).await?;
+        check_not_left_behind(&gateway.topology())?;
         request.renew_after_wait();
         Ok(request)
     }

@@ -10,6 +10,7 @@ use redis::{Cmd, cmd};
 use ringlab_core::ring::hash::token;
 use ringlab_core::store::api::{Content, Entry, Page, Scan};
 
+use super::address_check::check_not_left_behind;
 use super::keys::CONTEXT;
 use super::monitor::Monitor;
 use super::topology::{Node, Topology};
@@ -124,6 +125,7 @@ pub(super) async fn check_unchanged(monitor: &Monitor, topology: &Topology) -> A
 }
 
 pub(super) fn check_ready(topology: &Topology) -> ApiResult<()> {
+    check_not_left_behind(topology)?;
     if topology.ready {
         return Ok(());
     }

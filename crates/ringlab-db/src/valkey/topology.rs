@@ -24,6 +24,8 @@ pub(crate) struct Topology {
     pub(crate) nodes: Vec<Node>,
     /// The reply to `CLUSTER NODES`.
     pub(crate) description: String,
+    /// Whether the address in the URL has moved to other data, so that the gateway refuses requests.
+    pub(super) is_left_behind: bool,
     /// The previous primaries of slots that are now unassigned. During a failover, a node that has
     /// learned of the demotion but not of the promotion lists the shard's slots as unassigned.
     former_primaries: Vec<Node>,
@@ -91,6 +93,7 @@ impl Topology {
             ready: served == usize::from(SLOTS),
             nodes,
             description,
+            is_left_behind: false,
             former_primaries: Vec::new(),
         }
     }
@@ -115,12 +118,12 @@ impl Topology {
     }
 
     pub(super) fn serves_all_keys(&self) -> bool {
-        self.ready && self.primaries().all(|node| node.fault().is_none())
+        self.ready && !self.is_left_behind && self.primaries().all(|node| node.fault().is_none())
     }
 
     /// Returns whether at least some keys can be read from their primary.
     pub(crate) fn serves_any_keys(&self) -> bool {
-        self.primaries().any(|node| node.reads == Reads::Served)
+        !self.is_left_behind && self.primaries().any(|node| node.reads == Reads::Served)
     }
 
     /// Returns whether the node that described the cluster reaches no majority of the primaries. The
@@ -250,6 +253,11 @@ impl Topology {
 
     pub(super) fn node(&self, id: &str) -> Option<&Node> {
         self.nodes.iter().find(|node| node.id == id)
+    }
+
+    /// Returns whether any of `nodes` is in this cluster.
+    pub(super) fn has_any(&self, nodes: &[Node]) -> bool {
+        nodes.iter().any(|node| self.node(&node.id).is_some())
     }
 
     /// Returns whether `server` is one of the nodes that have answered.

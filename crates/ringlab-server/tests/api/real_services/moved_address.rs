@@ -177,3 +177,76 @@ fn a_gateway_that_stays_still_leaves_a_primary_that_goes_silent() {
     primary.signal("STOP");
     server.wait_for(|| server.get("a").status == 404);
 }
+
+#[track_caller]
+fn await_refusals(server: &TestServer) {
+    server.wait_for(|| server.balancer_checks() == [503; 3]);
+    let update = json!({"key": "a", "ttl": 60});
+    for response in [
+        server.get("a"),
+        server.put("a", "jam"),
+        server.call("DELETE /v1/keys/a"),
+        server.post("/v1/increment", &update),
+        server.post("/v1/touch", &update),
+        server.call("GET /v1/keys"),
+        server.call("GET /v1/admin/export"),
+        server.call("GET /readyz"),
+    ] {
+        let message = response.assert_refused(503, "unavailable");
+        assert_eq!(message.matches(ADVICE).count(), 1, "{message}");
+    }
+    assert_eq!(server.status()["ready"], false);
+    await_warnings(server, 1);
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn a_gateway_that_is_left_behind_refuses_until_the_address_returns_or_it_moves() {
+    let [former, retired, new] = [(); 3].map(|()| Node::start(&[]));
+    let gateways = [&former, &retired].map(Relay::start);
+    for (relay, server) in &gateways {
+        server.put("a", "tea").assert(204);
+        relay.target.store(new.port, SeqCst);
+    }
+    gateways
+        .iter()
+        .for_each(|(_, server)| await_refusals(server));
+
+    let [(relay, returned), (_, moved)] = &gateways;
+    relay.target.store(former.port, SeqCst);
+    drop(retired);
+    returned.wait_for(|| returned.get("a").status == 200);
+    moved.wait_for(|| moved.get("a").status == 404);
+}
+
+#[test]
+#[ignore = "nightly: needs other servers"]
+fn only_an_address_that_always_leads_to_other_keys_leaves_a_gateway_behind() {
+    let (cluster, single) = (Cluster::start(), Node::start(&[]));
+    let [removed, other] = [(); 2].map(|()| {
+        let bus = free_port().to_string();
+        Node::start(&["--cluster-enabled", "yes", "--cluster-port", &bus])
+    });
+    other.run(("CLUSTER", "ADDSLOTSRANGE", 0, 16_383));
+    let (primary, replica) = primary_and_replica();
+    let divert = |own: &Node, target: &Node| {
+        let (relay, server) = Relay::start(own);
+        relay.target.store(target.port, SeqCst);
+        (relay, server)
+    };
+    let alternating = divert(&primary, &single);
+    alternating.0.alternate.store(primary.port, SeqCst);
+    let staying = [
+        alternating,
+        divert(&primary, &replica),
+        divert(&cluster.nodes[0], &removed),
+    ];
+    thread::sleep(STALL);
+    for (_, server) in [&other, &single].map(|target| divert(&cluster.nodes[0], target)) {
+        await_refusals(&server);
+    }
+    for (_, server) in staying {
+        server.put("a", "tea").assert(204);
+        assert_eq!(server.balancer_checks(), [200; 3]);
+    }
+}
