@@ -17,6 +17,7 @@ use super::identity::Identity;
 use super::pool::lock;
 use super::read_probe::{KEY_PREFIX, probe_reads};
 use super::rejection::AT_MAXCLIENTS;
+use super::server_check::ANOTHER_SERVER;
 use super::topology::{Node, Topology};
 use crate::Error;
 
@@ -45,6 +46,8 @@ struct Answer {
     info: InfoDict,
     server: Identity,
     clock: Clock,
+    /// The server's id in a cluster, if it has been asked for that.
+    node_id: Option<Result<String, String>>,
 }
 
 impl Monitor {
@@ -105,8 +108,13 @@ impl Monitor {
         self.ask(sources.iter().chain(alternatives), &mut answers)
             .await;
         let mut from_minority = None;
-        for source in &sources {
+        for (index, source) in sources.iter().enumerate() {
+            // Only the address in the URL, as the last resort, may lead out of the cluster.
+            let may_leave = !known.clustered || (!known.ready && index + 1 == sources.len());
             let problem = match self.discover(source, &mut answers).await {
+                Ok(topology) if !may_leave && !known.has_any(&topology.nodes) => {
+                    ANOTHER_SERVER.to_owned()
+                }
                 Ok(topology) if topology.primaries().next().is_some() => {
                     if !topology.is_from_minority() {
                         return self.publish(topology, &answers).await;
@@ -122,6 +130,7 @@ impl Monitor {
                 node.problem = Some(problem);
             }
         }
+        self.identify(&mut answers).await;
         let topology =
             from_minority.unwrap_or_else(|| Topology::new(known.description.clone(), nodes));
         self.publish(topology, &answers).await
@@ -154,12 +163,12 @@ impl Monitor {
         };
         self.choose_addresses(&mut nodes, answers).await;
         for node in nodes.iter_mut().filter(|node| node.is_up()) {
-            match &answers[&node.address] {
+            match answer_of(node, &node.address, answers) {
                 Ok(answer) => {
                     node.clock = answer.clock;
                     node.update(&answer.server, &answer.info, self.endpoint().database());
                 }
-                Err(problem) => node.problem = Some(problem.clone()),
+                Err(problem) => node.problem = Some(problem.to_owned()),
             }
         }
         Ok(Topology::new(description, nodes))
@@ -200,6 +209,7 @@ impl Monitor {
     /// node that was up at the last refresh keeps its address. One that the cluster has flagged is not asked.
     async fn choose_addresses(&self, nodes: &mut [Node], answers: &mut Answers) {
         let known = self.topology();
+        let is_clustered = nodes.iter().any(|node| !node.id.is_empty());
         let (mut addresses, mut undecided) = (Vec::new(), Vec::new());
         for node in nodes {
             let before = known.node(&node.id);
@@ -218,11 +228,17 @@ impl Monitor {
             undecided.push(node);
         }
         self.ask(&addresses, answers).await;
-        let unreached = undecided.iter().filter(|it| answers[&it.address].is_err());
+        if !is_clustered {
+            return;
+        }
+        self.identify(answers).await;
+        let is_unreached = |node: &&&mut Node| answer_of(node, &node.address, answers).is_err();
+        let unreached = undecided.iter().filter(is_unreached);
         let alternatives: Vec<_> = unreached.flat_map(|node| &node.candidates).collect();
         self.ask(alternatives, answers).await;
+        self.identify(answers).await;
         for node in undecided {
-            let has_answered = |address: &&Address| matches!(answers.get(address), Some(Ok(_)));
+            let has_answered = |address: &&Address| answer_of(node, address, answers).is_ok();
             if let Some(address) = node.candidates.iter().find(has_answered) {
                 node.address = address.clone();
             }
@@ -239,10 +255,38 @@ impl Monitor {
                 server: Identity::from_info(&info),
                 clock: Clock::from_info(&info),
                 info,
+                node_id: None,
             });
             (address, answer.map_err(|error| error.to_string()))
         };
         answers.extend(join_all(addresses.into_iter().map(ask)).await);
+    }
+
+    /// Adds its node id to each answer from a cluster. A process that is in the topology is not asked again.
+    async fn identify(&self, answers: &mut Answers) {
+        let known = &self.topology();
+        let answers = answers
+            .iter_mut()
+            .filter_map(|(address, answer)| Some((address, answer.as_mut().ok()?)));
+        let unidentified =
+            answers.filter(|(_, it)| it.server.is_clustered() && it.node_id.is_none());
+        let identifications = unidentified.map(|(address, answer)| async move {
+            let is_same = |node: &&Node| node.run_id == answer.server.run_id();
+            answer.node_id = Some(match known.nodes.iter().find(is_same) {
+                Some(node) => Ok(node.id.clone()),
+                None => self
+                    .ask_node_id(address)
+                    .await
+                    .map_err(|error| error.to_string()),
+            });
+        });
+        join_all(identifications).await;
+    }
+
+    async fn ask_node_id(&self, address: &Address) -> RedisResult<String> {
+        let description = self.describe(address).await?;
+        let mut nodes = description.lines().filter_map(Node::parse);
+        Ok(nodes.find(|node| node.is_source).unwrap_or_default().id)
     }
 
     /// Returns the reply to `CLUSTER NODES`, with the node's own host filled in. A node learns that
@@ -258,17 +302,18 @@ impl Monitor {
     }
 
     async fn publish(&self, mut topology: Topology, answers: &Answers) -> Arc<Topology> {
-        let server_of = |node: &Node| Some(&answers.get(&node.address)?.as_ref().ok()?.server);
+        let server_of = |node: &Node| Some(&answer_of(node, &node.address, answers).ok()?.server);
         if self.probing == Probing::Reads {
             let is_primary = |node: &Node| server_of(node).is_some_and(Identity::is_primary);
             probe_reads(&self.connections, &mut topology, is_primary).await;
         }
         let listed: BTreeSet<_> = topology.nodes.iter().map(|node| &node.address).collect();
         self.connections.retain(|address| listed.contains(address));
-        // A primary that has become a replica is dialled again, in case its address has moved.
+        // A primary's address may have moved if a replica or another node answers there.
         for node in topology.primaries() {
-            let is_demoted = server_of(node).is_some_and(|server| !server.is_primary());
-            if is_demoted || !(topology.clustered || topology.ready) {
+            let has_answer = answers.get(&node.address).is_some_and(Result::is_ok);
+            let is_replaced = has_answer && !server_of(node).is_some_and(Identity::is_primary);
+            if is_replaced || !(topology.clustered || topology.ready) {
                 self.connections.discard(&node.address);
             }
         }
@@ -294,5 +339,22 @@ impl Monitor {
             tracing::warn!("some slots have no working primary; see `ringlab status`");
         }
         topology
+    }
+}
+
+/// Returns the answer at `address`, if that has come from `node`.
+fn answer_of<'a>(
+    node: &Node,
+    address: &Address,
+    answers: &'a Answers,
+) -> Result<&'a Answer, &'a str> {
+    let answer = answers.get(address).ok_or("it has not been asked")?;
+    let answer = answer.as_ref().map_err(String::as_str)?;
+    match &answer.node_id {
+        // Only the nodes of a cluster have ids.
+        _ if node.id.is_empty() => Ok(answer),
+        Some(Ok(id)) if *id == node.id => Ok(answer),
+        Some(Err(problem)) => Err(problem),
+        _ => Err(ANOTHER_SERVER),
     }
 }

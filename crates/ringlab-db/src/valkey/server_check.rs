@@ -5,14 +5,17 @@
 
 use std::io;
 
-use redis::RedisResult;
+use redis::{FromRedisValue, RedisResult, cmd};
 
 use super::connections::Lease;
+use super::endpoint::NODE_TIMEOUT;
 use super::monitor::Monitor;
-use super::topology::Node;
+use super::topology::{Node, Topology};
 
 pub(super) const RESTARTED_ALONE: &str = "it has restarted without its replicas, one of which may have \
     taken its place; make it a replica or give it one, or restart this gateway if it is the right primary";
+pub(super) const ANOTHER_SERVER: &str =
+    "another server answers at its address; check the addresses that the cluster announces";
 const LOST_LINK: &str = "it is a replica that has lost its link to the primary, so its values may be \
     stale; use the primary, or restore the link";
 
@@ -20,6 +23,9 @@ impl Monitor {
     /// Fails if the server of `connection` should get no request. It may be too new to be in the topology.
     pub(super) async fn check_server(&self, connection: &Lease<'_>) -> RedisResult<()> {
         let (topology, server) = (self.topology(), connection.server());
+        if topology.clustered && !topology.has_server(server) {
+            return Box::pin(check_membership(connection, &topology)).await;
+        }
         let is_restart = |node: &Node| node.history.is_restart(server);
         if self.distrusts_restarts() && topology.primaries().any(is_restart) {
             return Err(io::Error::other(RESTARTED_ALONE).into());
@@ -43,4 +49,17 @@ impl Monitor {
         }
         Err(io::Error::other(LOST_LINK).into())
     }
+}
+
+/// Fails unless the server is in the cluster. Any node of that redirects the keys that it does not have.
+async fn check_membership(connection: &Lease<'_>, topology: &Topology) -> RedisResult<()> {
+    if connection.server().is_clustered() {
+        let command = cmd("CLUSTER").arg("NODES").clone();
+        let reply = connection.send_one(command, NODE_TIMEOUT).await?;
+        let description = String::from_redis_value(reply.extract_error()?)?;
+        if topology.has_any(&Vec::from_iter(description.lines().filter_map(Node::parse))) {
+            return Ok(());
+        }
+    }
+    Err(io::Error::other(ANOTHER_SERVER).into())
 }

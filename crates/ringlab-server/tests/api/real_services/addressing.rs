@@ -8,8 +8,9 @@ use ringlab_server::valkey::{Options, Survey};
 use ringlab_testkit::{Node, free_port, wait_until};
 
 use super::acl::{assert_nothing_denied, create_documented_user};
-use super::gateway;
 use super::relay::Relay;
+use super::{begin, gateway};
+use crate::client::Response;
 use crate::harness::TestServer;
 
 /// A loopback address on which no node listens.
@@ -149,7 +150,7 @@ fn reconnects_to_a_replica_that_has_taken_over_its_primarys_address() {
         };
         if !sends_request {
             // A load balancer sends nothing to a gateway that fails its checks.
-            server.wait_for(|| server.nodes("keys") == [1, 1]);
+            server.wait_for(|| server.nodes("keys").contains(&1.into()));
             server.wait_for(|| server.balancer_checks() == [200; 3]);
         }
         assert_eq!(server.get("a").assert(200).text(), "jam");
@@ -175,4 +176,37 @@ fn reconnects_to_a_primary_that_has_taken_over_the_slots_and_the_address() {
     };
     server.wait_for(|| server.list("", 10) == ["a"]);
     server.put("a", "ham").assert(204);
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn another_server_at_a_nodes_address_is_not_taken_for_it() {
+    let bus = free_port().to_string();
+    let other_cluster = Node::start(&["--cluster-enabled", "yes", "--cluster-port", &bus]);
+    other_cluster.run(("CLUSTER", "ADDSLOTSRANGE", 0, 16_383));
+    for stranger in [Node::start(&[]), other_cluster] {
+        let nodes = pair(8191, &[]).unwrap();
+        let (relay, url) = Relay::listen(&nodes[0]);
+        let (_, port) = url.rsplit_once(':').unwrap();
+        let setting = ("CONFIG", "SET", "cluster-announce-client-port", port);
+        if nodes[0].try_query::<()>(setting).is_none() {
+            return;
+        }
+        await_description(&nodes, |text| text.contains(&format!(":{port}@")));
+        let server = gateway(nodes[1].url());
+        server.put("b", "tea").assert(204);
+
+        relay.target.store(stranger.port, SeqCst);
+        relay.close_connections();
+        let get = begin(&server, "GET /v1/keys/b", "");
+        server.wait_for(|| format!("{:?}", server.nodes("problem")).contains("another server"));
+        let put = begin(&server, "PUT /v1/keys/%7Bb%7D2", "jam");
+        server.call("GET /readyz").assert(503);
+        server.put("a", "ham").assert(204);
+
+        relay.target.store(nodes[0].port, SeqCst);
+        assert_eq!(Response::read(get).assert(200).text(), "tea");
+        Response::read(put).assert(204);
+        assert_eq!(stranger.query::<u32>("DBSIZE"), 0);
+    }
 }
