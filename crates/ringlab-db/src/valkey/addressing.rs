@@ -40,10 +40,10 @@ pub(super) struct Addressing<'a> {
 impl Announcement {
     pub(super) fn parse(field: &str) -> Option<Self> {
         let mut parts = field.split(',');
-        let (ip, port) = split_host_and_port(parts.next()?.split('@').next()?)?;
+        let Address { host: ip, port } = Address::parse(parts.next()?.split('@').next()?)?;
         let hostname = parts.next().filter(|name| !name.is_empty());
         Some(Self {
-            ip: ip.to_owned(),
+            ip,
             hostname: hostname.map(str::to_owned),
             port,
         })
@@ -72,7 +72,7 @@ impl Announcement {
 impl EndpointType {
     /// Infers the type from the `target` of a redirect to one of `nodes`.
     pub(super) fn of_redirect(target: &str, nodes: &[Node]) -> Option<Self> {
-        let (host, _) = split_host_and_port(target)?;
+        let host = &*Address::parse(target)?.host;
         let is_hostname = nodes.iter().any(|node| node.announced.has_hostname(host));
         Some(match host {
             "" => Self::UnknownEndpoint,
@@ -117,7 +117,8 @@ impl Addressing<'_> {
 /// Returns the address to dial for the `target` of a redirect that came from `sender`, or `None` if
 /// the target does not tell which of the `nodes` it means.
 pub(super) fn resolve(target: &str, sender: &Address, nodes: &[Node]) -> Option<Address> {
-    let (host, port) = split_host_and_port(target)?;
+    let target = Address::parse(target)?;
+    let (host, port) = (target.host.as_str(), target.port);
     let on_port = || nodes.iter().filter(|node| node.announced.port == port);
     let address_on = |host: &str| Address {
         host: host.to_owned(),
@@ -142,10 +143,15 @@ pub(super) fn resolve(target: &str, sender: &Address, nodes: &[Node]) -> Option<
     beside_sender.filter(is_other_node)
 }
 
-/// Valkey writes an IPv6 address without brackets, but other servers may not.
-fn split_host_and_port(text: &str) -> Option<(&str, u16)> {
-    let (host, port) = text.rsplit_once(':')?;
-    Some((host.trim_matches(['[', ']']), port.parse().ok()?))
+/// Fills in `host` on the line of `CLUSTER NODES` in which a node describes itself, if that has no IP
+/// address. A node learns its own only from its first peer.
+pub(super) fn with_own_host(line: &str, host: &str) -> String {
+    match Node::parse(line) {
+        Some(node) if node.is_source && node.announced.ip.is_empty() => {
+            line.replacen(' ', &format!(" {host}"), 1)
+        }
+        _ => line.to_owned(),
+    }
 }
 
 #[cfg(test)]

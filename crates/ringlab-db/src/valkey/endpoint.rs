@@ -30,9 +30,26 @@ pub(crate) struct Address {
     pub(super) port: u16,
 }
 
+impl Address {
+    /// Parses `host:port`. Valkey may leave the host empty, and writes an IPv6 address without brackets.
+    pub(super) fn parse(text: &str) -> Option<Self> {
+        let (host, port) = match text.parse::<SocketAddr>() {
+            Ok(address) => (address.ip().to_string(), address.port()),
+            Err(_) => {
+                let (host, port) = text.rsplit_once(':')?;
+                (host.to_owned(), port.parse().ok()?)
+            }
+        };
+        Some(Self { host, port })
+    }
+}
+
 impl fmt::Display for Address {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}", self.host, self.port)
+        match self.host.parse() {
+            Ok(ip) => SocketAddr::new(ip, self.port).fmt(f),
+            Err(_) => write!(f, "{}:{}", self.host, self.port),
+        }
     }
 }
 

@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use redis::{InfoDict, RedisResult, Value, cmd};
 
 use super::address_check::LEFT_BEHIND;
-use super::addressing::{Addressing, EndpointType};
+use super::addressing::{Addressing, EndpointType, with_own_host};
 use super::clock::Clock;
 use super::connections::Connections;
 use super::diversion::Absence;
@@ -289,15 +289,11 @@ impl Monitor {
         Ok(nodes.find(|node| node.is_source).unwrap_or_default().id)
     }
 
-    /// Returns the reply to `CLUSTER NODES`, with the node's own host filled in. A node learns that
-    /// only from its first peer.
+    /// Returns the reply to `CLUSTER NODES`, with the node's own host filled in.
     async fn describe(&self, address: &Address) -> RedisResult<String> {
         let command = cmd("CLUSTER").arg("NODES").clone();
         let reply: String = self.connections.query(address, &command).await?;
-        let complete = |line: &str| match line.split_once(" :") {
-            Some((id, rest)) if rest.contains("myself") => format!("{id} {}:{rest}", address.host),
-            _ => line.to_owned(),
-        };
+        let complete = |line| with_own_host(line, &address.host);
         Ok(reply.split_inclusive('\n').map(complete).collect())
     }
 

@@ -1,9 +1,7 @@
 use super::*;
 
 fn address(text: &str) -> Address {
-    let (host, port) = split_host_and_port(text).unwrap();
-    let host = host.to_owned();
-    Address { host, port }
+    Address::parse(text).unwrap()
 }
 
 /// Returns a primary for each announcement. The first has described the cluster.
@@ -37,14 +35,17 @@ fn candidates(nodes: &[Node], preferred: Option<EndpointType>, uses_tls: bool) -
 fn the_preferred_address_comes_first_and_the_ip_address_is_always_tried() {
     use EndpointType::{Hostname, Ip, UnknownEndpoint};
     let nodes = primaries(&["::1:1@11,a,shard-id=x", "::2:2@12,b"]);
-    assert_eq!(candidates(&nodes, Some(Ip), false), ["::1:1"]);
-    assert_eq!(candidates(&nodes, Some(Ip), true), ["a:1", "::1:1"]);
-    assert_eq!(candidates(&nodes, Some(Hostname), false), ["a:1", "::1:1"]);
-    assert_eq!(candidates(&nodes, None, false), ["::1:1", "a:1"]);
+    assert_eq!(candidates(&nodes, Some(Ip), false), ["[::1]:1"]);
+    assert_eq!(candidates(&nodes, Some(Ip), true), ["a:1", "[::1]:1"]);
+    assert_eq!(
+        candidates(&nodes, Some(Hostname), false),
+        ["a:1", "[::1]:1"]
+    );
+    assert_eq!(candidates(&nodes, None, false), ["[::1]:1", "a:1"]);
     let with_seed = candidates(&nodes, Some(UnknownEndpoint), false);
-    assert_eq!(with_seed, ["::1:1", "seed:1"]);
+    assert_eq!(with_seed, ["[::1]:1", "seed:1"]);
     let alone = primaries(&["::1:1@11,,shard-id=x"]);
-    assert_eq!(candidates(&alone, None, false), ["::1:1", "seed:9"]);
+    assert_eq!(candidates(&alone, None, false), ["[::1]:1", "seed:9"]);
 }
 
 #[test]
@@ -96,5 +97,25 @@ fn every_form_of_a_redirect_leads_to_the_address_in_use() {
     ] {
         let resolved = resolve(target, &sender, &nodes);
         assert_eq!(resolved, expected.map(address), "{target}");
+    }
+}
+
+#[test]
+fn only_a_missing_address_of_the_node_itself_is_filled_in() {
+    let line = |address, flags| format!("id {address}@17000 {flags} - 0 0 1 connected\n");
+    for (address, flags, expected) in [
+        (":7000", "myself,master", "::2:7000"),
+        ("::1:7000", "myself,master", "::1:7000"),
+        (
+            "::ffff:192.0.2.1:7000",
+            "myself,slave",
+            "::ffff:192.0.2.1:7000",
+        ),
+        (":0", "master,noaddr", ":0"),
+    ] {
+        assert_eq!(
+            with_own_host(&line(address, flags), "::2"),
+            line(expected, flags)
+        );
     }
 }
