@@ -44,20 +44,13 @@ pub(crate) fn upgrades(checkout: &Checkout) -> Result<Tally, Failure> {
     Ok(tally)
 }
 
-/// Compares the gateway's failovers with those of the last two releases.
+/// Takes gateways through the faults of each kind of Valkey deployment.
 pub(crate) fn failovers(checkout: &Checkout) -> Result<Tally, Failure> {
     services::install(checkout)?;
     apt::install_missing(checkout, &[("haproxy", "haproxy")], || {
         Failure::Missing("failovers need HAProxy; install it".into())
     })?;
-    let [.., previous, last] = RELEASES;
-    let binaries = [
-        released_binary(checkout, previous)?,
-        released_binary(checkout, last)?,
-    ];
-    let list = env::join_paths(binaries).expect("the repository path contains no PATH separator");
-    let mut tests = marked_command_tests(checkout, FAILOVER_TESTS)?;
-    process::count(tests.env("RINGLAB_RELEASED_BINARIES", list))
+    process::count(&mut marked_command_tests(checkout, FAILOVER_TESTS)?)
 }
 
 pub(crate) fn power_cuts(checkout: &Checkout) -> Result<Tally, Failure> {

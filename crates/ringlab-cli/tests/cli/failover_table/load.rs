@@ -5,19 +5,30 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use super::results::Counts;
 use crate::support::{Http, wait_until};
 
-/// How often each client puts a new key and reads it back.
+/// How long each client pauses between its rounds.
 const PERIOD: Duration = Duration::from_millis(500);
 
-/// How many clients write to the shard that has the fault, and to another one.
-#[derive(Clone, Copy)]
-pub(super) struct Writers {
-    pub(super) affected: u32,
-    pub(super) elsewhere: u32,
+/// How many clients write to the shard that has the fault.
+pub(super) const WRITERS: u32 = 8;
+/// How many write to another shard of a cluster.
+const WRITERS_ELSEWHERE: u32 = 4;
+
+/// What went wrong in a run.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Counts {
+    /// The acknowledged writes that no primary has at the end.
+    pub(super) lost_writes: u32,
+    /// The reads that missed an acknowledged write.
+    pub(super) stale_reads: u32,
+    /// The writes that failed on the shard that has the fault.
+    pub(super) failed_writes: u32,
+    pub(super) failed_reads: u32,
+    /// The writes that failed on another shard.
+    pub(super) failed_elsewhere: u32,
 }
 
 pub(super) struct Load {
@@ -28,8 +39,8 @@ pub(super) struct Load {
 /// The state that the clients' threads share with the test.
 #[derive(Default)]
 struct Flags {
+    /// Whether a put has succeeded on the shard that has the fault.
     has_written: AtomicBool,
-    is_paused: AtomicBool,
     is_over: AtomicBool,
 }
 
@@ -43,38 +54,35 @@ struct Round {
 
 impl Load {
     /// Starts the clients, and returns once a put has succeeded.
-    pub(super) fn start(url: &str, writers: Writers) -> Self {
+    pub(super) fn start(url: &str, is_cluster: bool) -> Self {
         let flags = Arc::<Flags>::default();
-        let count = writers.affected + writers.elsewhere;
+        let count = WRITERS + if is_cluster { WRITERS_ELSEWHERE } else { 0 };
         let spawn = |client: u32| {
             let (http, flags) = (Http::new(url), flags.clone());
             thread::spawn(move || {
                 thread::sleep(PERIOD * client / count);
-                let (started, mut rounds) = (Instant::now(), Vec::new());
+                let mut rounds = Vec::new();
                 while !flags.is_over.load(Relaxed) {
-                    if !flags.is_paused.load(Relaxed) {
-                        let name = format!("{client}-{}", rounds.len());
-                        let round = Round::run(&http, &name, client < writers.affected);
-                        flags.has_written.fetch_or(round.put == Some(204), Relaxed);
-                        rounds.push(round);
-                    }
-                    sleep_until_next_period(started);
+                    let name = format!("{client}-{}", rounds.len());
+                    let round = Round::run(&http, &name, client < WRITERS);
+                    let has_written = round.is_affected && round.put == Some(204);
+                    flags.has_written.fetch_or(has_written, Relaxed);
+                    rounds.push(round);
+                    thread::sleep(PERIOD);
                 }
                 rounds
             })
         };
         let clients = (0..count).map(spawn).collect();
         let load = Self { flags, clients };
-        wait_until("a put succeeds", || load.flags.has_written.load(Relaxed));
+        load.await_writes();
         load
     }
 
-    /// Keeps the clients from starting new puts while `action` runs. This does not interrupt or wait for a
-    /// client that is already putting a key or reading it back.
-    pub(super) fn pause_during(&self, action: impl FnOnce()) {
-        self.flags.is_paused.store(true, Relaxed);
-        action();
-        self.flags.is_paused.store(false, Relaxed);
+    /// Returns once another put has succeeded on the shard that has the fault.
+    pub(super) fn await_writes(&self) {
+        self.flags.has_written.store(false, Relaxed);
+        wait_until("a put succeeds", || self.flags.has_written.load(Relaxed));
     }
 
     /// Stops the clients, and then compares what they were told with the `stored_keys`.
@@ -118,12 +126,4 @@ impl Round {
             get: get.flatten(),
         }
     }
-}
-
-/// Sleeps until the next multiple of `PERIOD` after `started`, so that every build receives puts at the same
-/// rate. If clients slept for a fixed time instead, a faster build would receive more puts during a fault,
-/// and so fail or lose more of them.
-fn sleep_until_next_period(started: Instant) {
-    let periods = started.elapsed().div_duration_f64(PERIOD).ceil();
-    thread::sleep(PERIOD.mul_f64(periods).saturating_sub(started.elapsed()));
 }
