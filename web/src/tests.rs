@@ -175,7 +175,7 @@ fn a_put_folds_its_read_into_one_step_and_counts_the_answers() {
         Vec::from_iter(steps[3..].iter().map(|step| &*step.text)),
         [
             "It walks clockwise to 3 nodes, the key’s replicas: node4, node1 and node3.",
-            "The key is read first, so that this write replaces any value already there.",
+            "The key is read first, to find the value that this write replaces.",
             "It sends the write to node4, to get a version.",
             "It then copies that version to node1 and node3. But node1 is down.",
             "2 of 3 answered, which is a quorum: enough to go on.",

@@ -114,7 +114,7 @@ impl Story {
         if let Some(read) = read {
             let nodes = read.contacts.iter().map(|contact| contact.node);
             steps.push(step(
-                "The key is read first, so that this write replaces any value already there.",
+                "The key is read first, to find the value that this write replaces.",
                 nodes.map(|node| hop(Stop::Coordinator, Stop::Node(node), HopKind::Aside)),
             ));
         }

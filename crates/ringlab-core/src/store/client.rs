@@ -13,8 +13,9 @@
 //! 4. The client caches the key's causal context and returns exactly one [`ClientAction::Finish`].
 //!
 //! A write can [carry the cached context](ClientInput::SubmitWithCachedContext), which identifies
-//! the versions it supersedes. If none is cached, the client reads the key first. Each round trip to
-//! a coordinator is called a *leg*. Concurrent writers still create siblings.
+//! the versions it supersedes. Only a get brings siblings into that context. If none is cached, the
+//! client reads the key first, and a put then replaces a single value but no siblings. Each round trip
+//! to a coordinator is called a *leg*.
 //!
 //! # Retries
 //!
@@ -28,8 +29,7 @@
 //!
 //! The client also retries a read that misses a version it has already written or read. This is
 //! best effort: truncated contexts and purged tombstones look just like stale data, so the last
-//! answer is accepted when retries run out. The client also stops tracking a key when its write
-//! ends up with siblings or hits the sibling limit.
+//! answer is accepted when retries run out.
 
 mod contexts;
 mod retries;
@@ -39,6 +39,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::ring::NodeId;
+use crate::store::model::version::Siblings;
 use crate::store::protocol::{Options, Outcome, Random, Refusal, Request, RequestId, RequestKind};
 
 pub use self::contexts::CONTEXTS_MAX;
@@ -283,20 +284,19 @@ impl Client {
         let in_flight = self.in_flight.get_mut(&number)?;
         let key = in_flight.request.command.key().clone();
         match &outcome {
-            Some(Outcome::Values(answer)) => {
-                self.contexts.record_read(key, &answer.siblings);
-                if is_write(&in_flight.request) && is_read(id.leg) {
-                    in_flight.leg = id.leg + 1;
-                    in_flight.attempts = 0;
-                    return self.send(rng, number);
+            Some(Outcome::Values(answer)) if is_write(&in_flight.request) && is_read(id.leg) => {
+                let has_conflict = answer.siblings.values().count() > 1;
+                if has_conflict && in_flight.request.command.kind() == RequestKind::Put {
+                    self.contexts.record_read(key, &Siblings::default());
+                } else {
+                    self.contexts.record_read(key, &answer.siblings);
                 }
+                in_flight.leg = id.leg + 1;
+                in_flight.attempts = 0;
+                return self.send(rng, number);
             }
+            Some(Outcome::Values(answer)) => self.contexts.record_read(key, &answer.siblings),
             Some(Outcome::Stored(answer)) => self.contexts.record_write(key, &answer.siblings),
-            // The context is stale. Drop it so that the next write reads and supersedes the
-            // siblings.
-            Some(Outcome::Refused(
-                Refusal::TooManySiblings { .. } | Refusal::SiblingsTooLarge { .. },
-            )) => self.contexts.remove(&key),
             Some(Outcome::QuorumUnreachable { .. } | Outcome::Refused(_)) | None => {}
         }
         self.in_flight.remove(&number);

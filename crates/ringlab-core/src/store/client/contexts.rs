@@ -114,19 +114,15 @@ impl ContextCache {
         self.insert(key, siblings.context(), versions, is_deleted);
     }
 
-    /// Caches the context of a successful write. If the result has siblings, drops the context
-    /// instead, so that the next write does not supersede versions it has not read.
+    /// Caches the context of a successful write, unless the write has siblings.
+    ///
+    /// The context then stays as it was. A context that includes the write's dot would also include
+    /// the earlier dots of its actor, and so possibly a sibling that the client has not read.
     pub(super) fn record_write(&mut self, key: Key, siblings: &Siblings) {
         if siblings.versions().len() == 1 {
             let (versions, is_deleted) = versions_of(siblings);
             self.insert(key, siblings.context(), versions, is_deleted);
-        } else {
-            self.remove(&key);
         }
-    }
-
-    pub(super) fn remove(&mut self, key: &Key) {
-        self.by_key.remove(key);
     }
 
     fn insert(&mut self, key: Key, context: VersionVector, versions: Vec<Dot>, is_deleted: bool) {

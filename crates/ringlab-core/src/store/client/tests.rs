@@ -84,8 +84,8 @@ fn write_without_context_reads_first() {
     let first = ask(&mut client, 7, put(1));
     let read = Command::Get { key: key(1) };
     assert!(matches!(first, ClientEffect::Request { command, .. } if command == read));
-    let then = reply(&mut client, 7, 0, values(cell(&[1, 2])));
-    assert_eq!(context_of(then), cell(&[1, 2]).context());
+    let then = reply(&mut client, 7, 0, values(cell(&[2])));
+    assert_eq!(context_of(then), cell(&[2]).context());
     let last = reply(&mut client, 7, 1, stored(cell(&[3])));
     assert!(matches!(last, ClientEffect::Answer { number: 7, .. }));
     let again = ask(&mut client, 8, ClientRequest::Delete(key(1)));
@@ -94,15 +94,24 @@ fn write_without_context_reads_first() {
 }
 
 #[test]
-fn concurrent_write_invalidates_context() {
+fn first_put_leaves_siblings_and_first_delete_removes_them() {
+    let mut client = client();
+    ask(&mut client, 1, put(1));
+    let write = reply(&mut client, 1, 0, values(cell(&[1, 2])));
+    assert!(context_of(write).is_empty());
+    ask(&mut client, 2, ClientRequest::Delete(key(2)));
+    let write = reply(&mut client, 2, 0, values(cell(&[1, 2])));
+    assert_eq!(context_of(write), cell(&[1, 2]).context());
+}
+
+#[test]
+fn write_beside_a_sibling_keeps_its_context() {
     let mut client = client();
     ask(&mut client, 1, put(1));
     reply(&mut client, 1, 0, values(cell(&[1])));
     reply(&mut client, 1, 1, stored(cell(&[2, 3])));
-    assert_eq!(client.contexts(), 0);
     let next = ask(&mut client, 2, put(1));
-    let read = Command::Get { key: key(1) };
-    assert!(matches!(next, ClientEffect::Request { command, .. } if command == read));
+    assert_eq!(context_of(next), cell(&[1]).context());
 }
 
 #[test]
@@ -119,9 +128,8 @@ fn evicts_oldest_context() {
     assert!(matches!(kept, ClientEffect::Request { id, .. } if id.leg == 1));
 }
 
-/// The cached context does not cover the siblings, so every write that used it would be rejected.
 #[test]
-fn sibling_limit_invalidates_context() {
+fn sibling_limit_holds_until_the_client_reads() {
     let mut client = client();
     ask(&mut client, 1, ClientRequest::Get(key(1)));
     reply(&mut client, 1, 0, values(cell(&[1])));
@@ -129,10 +137,14 @@ fn sibling_limit_invalidates_context() {
     let (siblings, limit) = (101, 100);
     let refused = Outcome::Refused(Refusal::TooManySiblings { siblings, limit });
     reply(&mut client, 2, 1, refused);
-    ask(&mut client, 3, put(1));
-    let counters: Vec<u64> = (1..=100).collect();
-    let write = reply(&mut client, 3, 0, values(cell(&counters)));
-    assert!(context_of(write).covers(&cell(&counters).context()));
+    assert_eq!(
+        context_of(ask(&mut client, 3, put(1))),
+        cell(&[1]).context()
+    );
+    let all = cell(&Vec::from_iter(1..=100));
+    ask(&mut client, 4, ClientRequest::Get(key(1)));
+    reply(&mut client, 4, 0, values(all.clone()));
+    assert_eq!(context_of(ask(&mut client, 5, put(1))), all.context());
 }
 
 /// A value derived from a stale read must not supersede versions that the read did not return.

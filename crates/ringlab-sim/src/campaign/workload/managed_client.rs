@@ -9,7 +9,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::client::{Client, ClientEffect, ClientRequest, Retries};
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::protocol::message::{
-    Answer, Certainty, Command, Options, Outcome, Refusal, RequestId, RequestKind,
+    Answer, Certainty, Command, Options, Outcome, RequestId, RequestKind,
 };
 use ringlab_core::time::Instant;
 
@@ -234,17 +234,21 @@ impl ManagedClient {
                 if let OperationData::Read(values) = &mut active.what {
                     *values = value_names(answer).into_iter().collect();
                 }
-                self.known.insert(key.clone(), Known::new(answer, read));
+                // A put replaces no siblings that only its own read has found.
+                let is_put = matches!(active.request, ClientRequest::Put(..));
+                let known = match is_put && answer.siblings.values().count() > 1 {
+                    true => Known::default(),
+                    false => Known::new(answer, read),
+                };
+                self.known.insert(key.clone(), known);
             }
             Outcome::Stored(answer) if answer.siblings.versions().len() == 1 => {
                 self.known.insert(key.clone(), Known::new(answer, read));
             }
-            // The key has unread siblings, possibly too many to add another. The client must read
-            // before it supersedes them.
-            Outcome::Stored(_) | Outcome::Refused(Refusal::TooManySiblings { .. }) => {
-                self.known.remove(key);
-            }
-            Outcome::QuorumUnreachable { .. } | Outcome::Refused(_) | Outcome::NoAnswer => {}
+            Outcome::Stored(_)
+            | Outcome::QuorumUnreachable { .. }
+            | Outcome::Refused(_)
+            | Outcome::NoAnswer => {}
         }
     }
 

@@ -130,6 +130,28 @@ fn context_transfers_between_clients() {
 }
 
 #[test]
+fn writes_replace_no_sibling_that_their_client_has_not_read() {
+    let mut engine = engine();
+    let by_ben = |request| Command::Request(User::Ben, request);
+    let (key, value) = (b"cart".to_vec(), "tea".into());
+    let ben_reads = by_ben(Request::Get { key: key.clone() });
+    run(&mut engine, [put("cart", "bread"), ben_reads]);
+    run(
+        &mut engine,
+        [put("cart", "milk"), by_ben(Request::Put { key, value })],
+    );
+    run(
+        &mut engine,
+        [put("cart", "jam"), put("cart", "rice"), delete("cart")],
+    );
+    assert_eq!(
+        answer_to(&mut engine, get("cart")),
+        values(&["tea", "jam", "rice"])
+    );
+    assert_eq!(answer_to(&mut engine, put("cart", "all three")), STORED);
+}
+
+#[test]
 fn empty_context_supersedes_nothing() {
     let mut engine = engine();
     run(&mut engine, [get("cart")]);

@@ -12,7 +12,9 @@ use ringlab_core::store::model::settings::{Setting, Settings};
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::node::held_ranges;
 use ringlab_core::store::protocol::layout::{Layout, Placement, Stage, Step};
-use ringlab_core::store::protocol::message::{Event, Message, NodeState, Outcome, RequestId};
+use ringlab_core::store::protocol::message::{
+    Command, Event, Message, NodeState, Outcome, RequestId,
+};
 pub(crate) use ringlab_sim::campaign::checker::Check as Invariant;
 use ringlab_sim::campaign::checker::{
     self, CheckContext, Checker, Violations, ownership_violation,
@@ -126,6 +128,10 @@ impl Checks {
             Observation::Asked(_, id, command) => {
                 let (client, key) = (client_of(*id), command.key());
                 let read = self.contexts.entry((client, key.clone())).or_default();
+                // A put replaces no siblings that only its own read has found.
+                if matches!(command, Command::Put { context, .. } if context.is_empty()) {
+                    *read = Writes::default();
+                }
                 self.oracle.record_request(
                     *id,
                     (client, cluster.now()),
@@ -259,8 +265,8 @@ impl Checks {
     fn update_context(&mut self, id: RequestId, outcome: &Outcome) {
         let request = self.oracle.request(id).unwrap();
         let read = match outcome {
-            // The client has not seen the siblings of its write, so it will read again.
-            Outcome::Stored(answer) if answer.siblings.versions().len() > 1 => Writes::default(),
+            // The client has not seen the siblings of its write.
+            Outcome::Stored(answer) if answer.siblings.versions().len() > 1 => return,
             Outcome::Values(answer) | Outcome::Stored(answer) => {
                 self.oracle.read(&request.key, &answer.siblings)
             }
