@@ -370,7 +370,12 @@ impl<D: Disk> Replica<D> {
         // assigned. Skip past them so that the new dot does not appear to be superseded.
         let highest_seen = siblings.counter_of(actor);
         let highest_seen = highest_seen.max(write.context.counter_of(actor));
-        self.counter = self.counter.max(highest_seen) + 1;
+        // Under last-writer-wins the counters are timestamps, and so are in order already.
+        let floor = match write.merge {
+            Merge::LastWriterWins => 0,
+            _ => siblings.counter_floor(&context, write.clock_pairs as usize),
+        };
+        self.counter = self.counter.max(highest_seen).max(floor) + 1;
         let dot = Dot {
             actor,
             counter: self.counter,

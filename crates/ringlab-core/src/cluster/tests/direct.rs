@@ -154,6 +154,29 @@ fn a_late_hint_brings_back_no_purged_tombstone() {
 }
 
 #[test]
+fn a_full_context_still_covers_the_value_of_a_replica_that_has_missed_a_restart() {
+    let mut cluster = three().setting("hints-max", 0).build().unwrap();
+    let replicas = Vec::from_iter(cluster.replicas("k").into_iter().map(str::to_owned));
+    let restart_and_put = |cluster: &mut Cluster, node: &str| {
+        cluster.restart(node).unwrap();
+        for value in ["1", "2"] {
+            cluster.put("k", value).unwrap();
+        }
+    };
+    for _ in 0..60 {
+        restart_and_put(&mut cluster, &replicas[0]);
+    }
+    cluster.crash(&replicas[2]).unwrap();
+    for _ in 0..24 {
+        restart_and_put(&mut cluster, &replicas[0]);
+    }
+    cluster.delete("k").unwrap();
+    cluster.restart(&replicas[2]).unwrap();
+    cluster.crash(&replicas[1]).unwrap();
+    assert_eq!(cluster.get("k").unwrap(), None);
+}
+
+#[test]
 fn a_late_hint_brings_back_no_value_that_a_truncated_context_has_forgotten() {
     let (mut cluster, replica) = with_slow_hints(three().setting("clock-pairs", 2));
     cluster.put("k", "2").unwrap();

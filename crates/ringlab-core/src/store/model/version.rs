@@ -190,6 +190,20 @@ impl Siblings {
         counters.max().unwrap_or_default()
     }
 
+    /// Returns a counter that the dot of a write with `context` must exceed, so that a later truncation
+    /// to `max_actors` can tell which actors are the oldest.
+    ///
+    /// Nothing else orders the actors of different nodes, or those of a node that was wiped. So once a
+    /// key has many actors, its counters work as a Lamport clock. The stored versions count too, because
+    /// the write's own context may be old or empty.
+    pub(crate) fn counter_floor(&self, context: &VersionVector, max_actors: usize) -> u64 {
+        let stored = self.versions.iter().map(|version| &version.context);
+        let floors = stored
+            .chain([context])
+            .map(|it| it.counter_floor(max_actors));
+        floors.max().unwrap_or_default()
+    }
+
     /// Returns the dots of the versions that `context` does not cover.
     pub fn unread(&self, context: &VersionVector) -> impl Iterator<Item = Dot> {
         let kept = self.versions.iter().filter(|v| !context.fences_off(v));

@@ -12,6 +12,9 @@ pub(crate) const HINT_SINCE_MIN: u64 = 1 << 63;
 /// The highest plausible counter. No actor assigns this many dots.
 const COUNTER_MAX: u64 = 1 << 62;
 
+/// The number of a key's first actors whose counters say nothing about their order.
+const UNORDERED_ACTORS_MAX: usize = 8;
+
 /// An identity that assigns dots: a node, qualified by the layout version in which it last received
 /// ranges.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -118,9 +121,8 @@ impl VersionVector {
     ///    version supersedes it.
     /// 2. Actors whose versions are being `replaced` by this write.
     /// 3. The writer's actor, `own`.
-    /// 4. Actors other than hints, since a delivered hint assigns no more dots.
-    /// 5. The latest actor of each node, since earlier ones are usually retired.
-    /// 6. Actors with a later layout version, then those with a higher counter.
+    /// 4. The actors that have written the key most recently. In a vector that is near its limit,
+    ///    those have the highest counters: see `Siblings::counter_floor`.
     #[must_use]
     pub fn truncated(
         mut self,
@@ -131,24 +133,9 @@ impl VersionVector {
         if self.counters.len() <= max_actors {
             return self;
         }
-        let entries = self.counters.clone();
-        let is_retired = |actor: Actor| {
-            let is_later = |other: Actor| other.node == actor.node && other > actor;
-            entries
-                .iter()
-                .any(|&(other, _)| is_later(other) && !other.is_hint())
-        };
         let priority = |&(actor, counter): &(Actor, u64)| {
-            (
-                actor == Dot::PRELOADED.actor,
-                replaced(actor),
-                actor == own,
-                !actor.is_hint(),
-                !is_retired(actor),
-                actor.since,
-                counter,
-                actor.node,
-            )
+            let is_preloaded = actor == Dot::PRELOADED.actor;
+            (is_preloaded, replaced(actor), actor == own, counter, actor)
         };
         sorted::sort_by_key(&mut self.counters, |entry| {
             std::cmp::Reverse(priority(entry))
@@ -156,6 +143,16 @@ impl VersionVector {
         self.counters.truncate(max_actors);
         sorted::sort(&mut self.counters);
         self
+    }
+
+    /// Returns the highest plausible counter, or 0 if the vector is far from `max_actors` entries.
+    pub(super) fn counter_floor(&self, max_actors: usize) -> u64 {
+        if self.len() < UNORDERED_ACTORS_MAX.min(max_actors / 2) {
+            return 0;
+        }
+        let counters = self.counters.iter().map(|&(_, counter)| counter);
+        let plausible = counters.filter(|&counter| counter <= COUNTER_MAX);
+        plausible.max().unwrap_or_default()
     }
 
     /// Returns the counter of `actor`, or 0 if it is absent or exceeds [`COUNTER_MAX`].

@@ -186,32 +186,28 @@ fn detects_injected_bugs() {
     }
 }
 
+/// A wiped node's generation can be lower than before, and a key's replicas change over the years.
 #[test]
-fn drops_hint_actors_then_oldest() {
-    let actor = |node, since| Actor {
-        node: NodeId(node),
-        since,
-    };
-    let hint = actor(1, HINT_SINCE_MIN | 7);
-    let mut vector = VersionVector::default();
-    for (actor, counter) in [
-        (actor(1, 1), 9),
-        (actor(2, 5), 3),
-        (actor(3, 5), 4),
-        (hint, 99),
-    ] {
-        vector.include(Dot { actor, counter });
+fn drops_the_actors_that_wrote_longest_ago() {
+    const LIMIT: usize = 50;
+    let mut record = Siblings::default();
+    let mut dots = Vec::new();
+    for run in 0..300_u64 {
+        let node = NodeId((run / 2 + run % 3) as u32);
+        let actor = Actor {
+            node,
+            since: run * 7_919 % 1_000,
+        };
+        let context = record.context();
+        let counter = record.counter_floor(&context, LIMIT).max(run * 31 % 17) + 1;
+        dots.push(Dot { actor, counter });
+        record.write_with(Dot { actor, counter }, context, None, LIMIT);
+        assert!(record.versions()[0].context.len() <= LIMIT);
+        // The order of the first few actors is unknown.
+        let known = if run < 60 { LIMIT - 8 } else { LIMIT };
+        let mut latest = dots.iter().rev().take(known);
+        assert!(latest.all(|&dot| record.knows(dot)), "run {run}");
     }
-    let kept = |actors, own| -> Vec<Actor> {
-        let truncated = vector.clone().truncated(actors, own, |_| false);
-        truncated.dots().map(|dot| dot.actor).collect()
-    };
-    let unrelated = actor(9, 9);
-    assert_eq!(kept(4, unrelated).len(), 4);
-    assert_eq!(kept(3, unrelated), [actor(1, 1), actor(2, 5), actor(3, 5)]);
-    assert_eq!(kept(2, unrelated), [actor(2, 5), actor(3, 5)]);
-    assert_eq!(kept(1, unrelated), [actor(3, 5)]);
-    assert_eq!(kept(1, hint), [hint], "the writer's actor is kept");
 }
 
 /// Truncation must not resurrect the versions that a write replaces, or the preloaded row.
