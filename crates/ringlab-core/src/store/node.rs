@@ -287,6 +287,9 @@ impl<D: Disk> Node<D> {
         }
         // The loop may have queued storage errors and missed writes, so these steps come after it.
         self.replica.handle_storage_errors(out);
+        if self.replica.take_new_corrupt_file() {
+            self.with_recovery(out, |recovery, cx, out| recovery.distrust_values(cx, out));
+        }
         self.note_missed_writes(out);
         if self.level >= Level::V2 {
             self.recovery

@@ -338,6 +338,12 @@ impl<'a> Run<'a> {
             TrialAction::FillDisk(node, free, duration) => {
                 self.fill_disk(index, node, free, duration);
             }
+            TrialAction::CorruptTable(node) => {
+                let victim = self.choose_victim(node);
+                if let Some(disk) = victim.and_then(|victim| self.cluster.disk(victim)) {
+                    disk.borrow_mut().damage_newest_table();
+                }
+            }
             TrialAction::FailReads(node, outage) => self.fail_reads(node, outage),
             TrialAction::DamageDerivedFiles(node, byte) => {
                 if let Some(disk) = self.cluster.disk(self.node_at(node)) {

@@ -4,6 +4,7 @@
 //! release is generated here, from random numbers of its own.
 
 mod api;
+mod deletes;
 mod outages;
 mod recovery;
 
@@ -90,6 +91,8 @@ pub(super) enum TrialAction {
     Rezone(NodeIndex, u32),
     /// Stops a node, damages one of its logs, and restarts it after the downtime.
     LoseLog(NodeIndex, LogLoss, Duration),
+    /// Flips a bit in the first block of a node's newest table.
+    CorruptTable(NodeIndex),
     /// Leaves only this many bytes free on a node's disk, for a time.
     FillDisk(NodeIndex, u32, Duration),
     /// Starts or ends failures of reads, on one disk or else on all.
@@ -142,6 +145,8 @@ impl Trial {
             kind if kind % 8 == 6 => trial.with_conditional_writes().with_wrong_clock(),
             kind if kind % 4 == 2 => trial.with_conditional_writes(),
             kind if kind % 4 == 1 => trial.with_widespread_damage(),
+            kind if kind % 16 == 7 => trial.with_corruption_after_purges(),
+            kind if kind % 32 == 15 => trial.with_full_contexts(),
             _ => trial,
         }
     }
@@ -435,6 +440,7 @@ impl fmt::Display for TrialAction {
             Self::LoseLog(node, loss, downtime) => {
                 write!(f, "{loss} of {node}, restart after {downtime:?}")
             }
+            Self::CorruptTable(node) => write!(f, "corrupt the newest table of {node}"),
             Self::FailReads(_, None) => f.write_str("let all reads succeed"),
             Self::FailReads(None, Some(outage)) => write!(f, "fail reads everywhere: {outage:?}"),
             Self::FailReads(Some(node), Some(outage)) => {

@@ -15,7 +15,9 @@ use crate::store::protocol::layout::{ChangeError, Layout};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Effect, Event, Random, TimerId};
 use crate::store::recovery::{LossRecord, Run};
-use crate::store::replica::journal::{Entry, Journal, JournalError, RecoveredState};
+use crate::store::replica::journal::{
+    CheckpointEntry, Entry, Journal, JournalError, RecoveredState,
+};
 use crate::store::replica::{
     Replica, Watermarks, actor_epoch, lsm_settings, millionths, single_token,
 };
@@ -37,6 +39,15 @@ const FOUNDING_EPOCH: Epoch = Epoch {
     by: NodeId(0),
     life: 1,
 };
+
+/// What damage to a range means for the values that remain there.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Values {
+    /// The resync merges them with those of the other replicas.
+    Kept,
+    /// The lost part of a file may have held the deletion markers that hid them.
+    MayBeDeleted,
+}
 
 /// The resources that a node runs on.
 #[derive(Clone, Debug)]
@@ -281,7 +292,12 @@ impl<D: Disk> Node<D> {
         }
 
         // Unreadable ranges are journaled so that they are resynced from other replicas.
-        let mut record_corruption = |corrupt: RangeSet, disk: &mut D| {
+        let mut record_damage = |corrupt: RangeSet, values: Values, disk: &mut D| {
+            if values == Values::MayBeDeleted {
+                let entry = CheckpointEntry::MayResurrect(true);
+                recovered.checkpoints.apply(entry);
+                journal.write(&Entry::Checkpoint(entry));
+            }
             recovered.corrupt_ranges = recovered.corrupt_ranges.union(&corrupt);
             journal.write(&Entry::Corrupt(corrupt));
             journal.sync(disk)?;
@@ -300,16 +316,15 @@ impl<D: Disk> Node<D> {
         // An older copy lacks writes that this node has acknowledged, and they could be anywhere.
         if options.is_some_and(|options| options.stale) {
             let everything = RangeSet::default().complement();
-            record_corruption(everything, &mut disk).map_err(JournalError::from)?;
+            // Whether it has missed a deletion is for its witnesses to say.
+            record_damage(everything, Values::Kept, &mut disk).map_err(JournalError::from)?;
         }
         let engine = Lsm::recover(disk, store, safeguards, |corrupt, disk| {
             loss = describe_loss(corrupt, disk);
-            record_corruption(
-                corrupt.iter().map(|corruption| corruption.range).collect(),
-                disk,
-            )
+            let ranges = corrupt.iter().map(|corruption| corruption.range);
+            record_damage(ranges.collect(), Values::MayBeDeleted, disk)
         })?;
-        let mut storage = count_records(engine, !is_legacy, is_intact, record_corruption)?;
+        let mut storage = count_records(engine, !is_legacy, is_intact, record_damage)?;
         if !is_legacy {
             storage.engine_mut().write_missing_key_files();
         }
@@ -479,18 +494,18 @@ fn describe_loss(corrupt: &[Corruption], disk: &impl Disk) -> Option<String> {
 }
 
 /// Scans the engine to count its records, unless it `is_intact` and has saved its counts. Corrupt
-/// ranges are passed to `record_corruption` before they are removed. If there is no space for that or
+/// ranges are passed to `record_damage` before they are removed. If there is no space for that or
 /// a read fails, `may_defer` leaves it to the running node.
 fn count_records<D: Disk>(
     engine: Lsm<D>,
     may_defer: bool,
     is_intact: bool,
-    record_corruption: impl FnMut(RangeSet, &mut D) -> Result<(), DiskError>,
+    record_damage: impl FnMut(RangeSet, Values, &mut D) -> Result<(), DiskError>,
 ) -> Result<Storage<Lsm<D>>, LsmError> {
     let mut storage = Storage::uncounted(engine);
     let is_temporary =
         |error: &DiskError| *error == DiskError::Full || error.unreadable_file().is_some();
-    match count_and_salvage(&mut storage, may_defer, is_intact, record_corruption) {
+    match count_and_salvage(&mut storage, may_defer, is_intact, record_damage) {
         Err(LsmError::Disk(error)) if may_defer && is_temporary(&error) => {
             // The node can serve its readable records meanwhile, which is better than not starting.
             storage.start_recount();
@@ -504,7 +519,7 @@ fn count_and_salvage<D: Disk>(
     storage: &mut Storage<Lsm<D>>,
     may_defer: bool,
     is_intact: bool,
-    mut record_corruption: impl FnMut(RangeSet, &mut D) -> Result<(), DiskError>,
+    mut record_damage: impl FnMut(RangeSet, Values, &mut D) -> Result<(), DiskError>,
 ) -> Result<(), LsmError> {
     let mut lost = RangeSet::default();
     loop {
@@ -521,7 +536,11 @@ fn count_and_salvage<D: Disk>(
                     }
                     // The loss is journaled first. After a crash in between, the node would
                     // otherwise serve the range without its dropped records.
-                    record_corruption(corruption.range.into(), storage.engine_mut().disk_mut())?;
+                    record_damage(
+                        corruption.range.into(),
+                        Values::MayBeDeleted,
+                        storage.engine_mut().disk_mut(),
+                    )?;
                     lost = lost.union(&corruption.range.into());
                     result = storage
                         .engine_mut()
@@ -530,7 +549,11 @@ fn count_and_salvage<D: Disk>(
                 result?;
             }
             Err(LsmError::Malformed(token)) => {
-                record_corruption(single_token(token), storage.engine_mut().disk_mut())?;
+                record_damage(
+                    single_token(token),
+                    Values::Kept,
+                    storage.engine_mut().disk_mut(),
+                )?;
                 storage.engine_mut().erase_malformed(token)?;
             }
             Err(error) => return Err(error),

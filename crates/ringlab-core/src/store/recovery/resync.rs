@@ -9,9 +9,10 @@
 //! An older copy of a disk may predate a layout, and then names the wrong ranges and the wrong
 //! replicas. A restored node therefore fetches only from peers that know no later layout.
 //!
-//! Such a copy may also hold values whose tombstones have been purged since. The node then resyncs
-//! twice, and between the passes deletes the ranges that the first found intact on all other replicas.
-//! Before that, it sets aside its values in those ranges that the other replicas lack.
+//! Such a copy may also hold values whose tombstones have been purged since. So may a node that has
+//! lost part of a log or table, which may have hidden older values. The node then resyncs twice, and
+//! between the passes deletes the ranges that the first found intact on all other replicas. Before
+//! that, it sets aside its values in those ranges that the other replicas lack.
 
 mod lanes;
 

@@ -144,6 +144,10 @@ impl Recovery {
             // If this node leads a change, its disk may have forgotten the decision to commit or
             // abort.
             cx.membership.resume_change(true, out);
+        } else {
+            // A wiped node continues its earlier count. A copy from before the wipe could otherwise
+            // seem to have missed no purge.
+            self.checkpoints.gc_checks = self.checkpoints.gc_checks.max(remembered.gc_checks);
         }
     }
 
@@ -153,8 +157,8 @@ impl Recovery {
         };
         let is_flagged = self.run.is_stale;
         let has_lost_log = self.startup_loss.is_some() && cx.replica.damage().is_total();
-        if has_lost_log && self.checkpoints.gc_checks > 0 {
-            // The log may have held the only trace of a deletion.
+        if has_lost_log && self.checkpoints.gc_checks > 0 && has_values(cx.replica) {
+            // A journal's lost entries may have said that the values cannot be trusted.
             self.distrust_values(cx, out);
         }
         if verification.is_rolled_back {
@@ -201,7 +205,9 @@ impl Recovery {
             if !cx.replica.set_hints_aside(out) {
                 self.note_possible_loss(&RangeSet::default().complement(), cx, out);
             }
-            self.distrust_values(cx, out);
+            if has_values(cx.replica) {
+                self.distrust_values(cx, out);
+            }
         }
         // Other witnesses may remember higher numbers, but numbers grow more slowly than the clock.
         let clock = cx.unix_time.map_or(0, micros);
@@ -209,13 +215,14 @@ impl Recovery {
         self.journal_checkpoint_entry(CheckpointEntry::Floor(floor), cx, out);
     }
 
-    /// Records that local values may have been deleted elsewhere. The resync then discards them in
-    /// ranges that all other replicas have intact, because merging would resurrect them.
-    fn distrust_values(&mut self, cx: &mut Context<'_, impl Disk>, out: &mut Outbox<'_>) {
-        // Without values there is nothing to resurrect, and one pass is enough.
-        if cx.replica.storage().load().keys > 0 {
-            self.journal_checkpoint_entry(CheckpointEntry::MayResurrect(true), cx, out);
-        }
+    /// Records that the values in the damaged ranges may have been deleted. The resync then discards
+    /// them where all other replicas are intact, because merging would resurrect them.
+    pub(crate) fn distrust_values(
+        &mut self,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        self.journal_checkpoint_entry(CheckpointEntry::MayResurrect(true), cx, out);
     }
 
     fn decline_held_requests(&mut self, cx: &mut Context<'_, impl Disk>, out: &mut Outbox<'_>) {
@@ -242,6 +249,11 @@ impl Recovery {
             false
         });
     }
+}
+
+/// Without values there is nothing to resurrect, and one pass of the resync is enough.
+fn has_values(replica: &Replica<impl Disk>) -> bool {
+    replica.storage().load().keys > 0
 }
 
 const fn is_part_of_verification(input: &Input) -> bool {

@@ -13,6 +13,8 @@ pub(crate) struct Damage {
     ranges: RangeSet,
     is_restored: bool,
     has_bad_sectors: bool,
+    /// Whether a file has been found corrupt during the current input.
+    pub(super) has_new_corrupt_file: bool,
     /// The values of a restored disk that are being set aside.
     pub(super) unmerged: Unmerged,
 }

@@ -474,7 +474,14 @@ impl<D: Disk> Replica<D> {
                 LsmError::Damaged(corruption).to_string(),
                 out,
             );
+            self.damage.has_new_corrupt_file = true;
         }
+    }
+
+    /// Returns whether a file has been found corrupt since the last call. The next sync drops its
+    /// corrupt blocks, and with them any deletion markers that hide older values.
+    pub(crate) fn take_new_corrupt_file(&mut self) -> bool {
+        std::mem::take(&mut self.damage.has_new_corrupt_file)
     }
 
     /// Marks ranges as corrupt and switches to a new actor, because the lost records may include
@@ -587,6 +594,12 @@ impl<D: Disk> Replica<D> {
             Err(LsmError::Damaged(corruption))
                 if corruption.part != Part::Block && !corruption.is_foreign_file() =>
             {
+                // The rewrite reports no corrupt block in the ranges that are already marked.
+                if self.damage.needs_resync() {
+                    let reason = LsmError::Damaged(corruption.clone()).to_string();
+                    self.mark_corrupt(&self.damage.ranges().clone(), reason, out);
+                    self.damage.has_new_corrupt_file = true;
+                }
                 self.files_to_salvage.insert(corruption.file);
                 self.request_sync(out);
             }

@@ -1,4 +1,4 @@
-//! Sets aside the values that a restored node deletes instead of merging.
+//! Sets aside the values that a restored or damaged node deletes instead of merging.
 //!
 //! That node's disk may be the last copy of what the cluster has lost since. A value that another
 //! replica is seen to have, or to have replaced, is not kept, so that an ordinary restore needs

@@ -12,7 +12,8 @@ use super::{Check, CheckContext, Invariant, Violations};
 use crate::campaign::oracle::{Flaw, KeyHistory, Write};
 use crate::world::cluster::Observed;
 
-/// Upper bound on the entries in a run's contexts, across all nodes and generations.
+/// No replica misses the writes of this many actors in a run. With a lower limit on contexts, one may
+/// keep a version that its successors no longer name.
 pub const PAIRS_MAX: u64 = 32;
 
 pub(super) struct LostUpdates;

@@ -1,7 +1,7 @@
 //! Limits destructive disk faults to those that the store guarantees to survive.
 
 use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight};
-use ringlab_core::store::model::settings::{Setting, TOMBSTONE_GRACE};
+use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::protocol::NodeState;
 use ringlab_core::store::protocol::layout::Layout;
 
@@ -19,11 +19,6 @@ impl Run<'_> {
         let Some(index) = fault.data_loss_target() else {
             return Some(fault);
         };
-        let corrupts = matches!(fault, Fault::FlippedBits(..) | Fault::MisdirectedWrites(..));
-        if corrupts && self.trial.setup.settings.tombstone_grace < TOMBSTONE_GRACE {
-            // The marker of a purged key is not replicated.
-            return None;
-        }
         let victim = self.choose_victim(index)?;
         if self.dead.is_some_and(|dead| dead != victim) {
             // The operator has only one spare machine.

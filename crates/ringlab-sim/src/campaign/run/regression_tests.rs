@@ -93,6 +93,42 @@ fn replay_by(
     panic!("seed {seed} no longer reaches {:?}", situation[reached]);
 }
 
+/// A key is purged, the node is wiped and refilled, and then restored from before the delete.
+#[test]
+fn a_wipe_does_not_hide_that_an_older_copy_has_missed_a_purge() {
+    replay(
+        1_815,
+        Some("50,54,130,239"),
+        &[
+            "TombstonesPurged",
+            "the disk is empty",
+            "the data is an older copy",
+        ],
+    );
+}
+
+/// A put without a context is the first write of a restarted node, whose counter is then low.
+#[test]
+fn a_full_context_keeps_the_actor_of_a_recent_blind_put() {
+    replay(
+        5_100_008_559,
+        None,
+        &["put key-0 without a context", "delete key-0"],
+    );
+}
+
+/// The uncovered values must go, whether a read or the next start finds the damage.
+#[test]
+fn corrupt_deletion_markers_bring_no_value_back() {
+    for seed in [39, 135, 151, 519, 567, 631] {
+        replay(
+            seed,
+            None,
+            &["TombstonesPurged", "corrupt the newest table", "DataLost"],
+        );
+    }
+}
+
 /// The restored node has streamed a range and forgotten it, and coordinates a write to the old owners.
 #[test]
 fn restored_source_declines_a_write_that_skips_the_new_owners() {

@@ -262,6 +262,17 @@ impl SimulatedDisk {
         tables
     }
 
+    /// Flips a bit in the first block of the table with the highest number, if there is one.
+    pub(crate) fn damage_newest_table(&mut self) {
+        let files = self.files.iter_mut();
+        let mut tables =
+            files.filter(|(name, file)| name.ends_with(TABLE_SUFFIX) && file.bytes.len() > 0);
+        if let Some((_, file)) = tables.next_back() {
+            file.flip_bit(0);
+            self.counts.get_mut().flipped_bits += 1;
+        }
+    }
+
     /// Flips a bit in this byte of each key file and of the saved counts, or else deletes them.
     pub(crate) fn damage_derived_files(&mut self, byte: Option<u32>) {
         self.files.retain(|name, file| {
