@@ -70,7 +70,7 @@ use crate::engine::protocol::{
     ChangeReport, ClusterSpec, Command, CommandError, Flight, Inspect, PollRequest, Refusal,
     Revisions, Snapshot, Trace, UndoAction,
 };
-use crate::world::cluster::{Cluster, Node, NodeEvent, Startup};
+use crate::world::cluster::{Cluster, Node, NodeEvent};
 
 #[cfg(test)]
 mod tests;
@@ -140,49 +140,28 @@ pub struct Engine {
 }
 
 impl Engine {
-    /// Builds the cluster described by `spec`, with nodes at protocol level 1. Its histories are
-    /// those of earlier releases; use [`like_server`](Self::like_server) to see what a server does.
+    /// Builds the cluster described by `spec`. Its nodes start as the server's do, with a present-day
+    /// [clock](Self::unix_millis). Takes O(points x replicas + keys of the bins).
     ///
-    /// The caller must load or generate `keyspace` from `spec.keys`. Takes O(points x replicas +
-    /// keys of the bins).
+    /// `config` supplies the settings that are not a [`Setting`](protocol::Setting), and so cannot
+    /// be in `spec`. The caller must load or generate `keyspace` from `spec.keys`.
     ///
     /// # Errors
     ///
     /// Returns [`CommandError::Situation`] if the spec fails [`ClusterSpec::check`], or
     /// [`CommandError::Ring`] if its nodes do not form a valid ring.
-    pub fn new(spec: ClusterSpec, keyspace: Arc<Keyspace>) -> Result<Self, CommandError> {
-        Self::start(spec, LaterSettings::default(), keyspace, Startup::Legacy)
-    }
-
-    /// Builds a cluster like [`new`](Self::new), whose nodes start as the server's do: at the latest
-    /// protocol level, and with a present-day [clock](Self::unix_millis).
-    ///
-    /// `config` supplies the settings that are not a [`Setting`](protocol::Setting), and so cannot
-    /// be in `spec`.
-    ///
-    /// # Errors
-    ///
-    /// Fails like [`new`](Self::new).
-    pub fn like_server(
-        spec: ClusterSpec,
+    pub fn new(
+        mut spec: ClusterSpec,
         config: &Config,
         keyspace: Arc<Keyspace>,
     ) -> Result<Self, CommandError> {
-        Self::start(spec, LaterSettings::of(config), keyspace, Startup::latest())
-    }
-
-    fn start(
-        mut spec: ClusterSpec,
-        later: LaterSettings,
-        keyspace: Arc<Keyspace>,
-        startup: Startup,
-    ) -> Result<Self, CommandError> {
+        let later = LaterSettings::of(config);
         spec.check().map_err(CommandError::Situation)?;
         let contents = Contents::new(keyspace, &std::mem::take(&mut spec.writes));
         let spec = Arc::new(spec);
         let ring = rebuild::build_ring(&spec).map_err(CommandError::Ring)?;
         let origin = rebuild::initial_state(&spec, &ring, &contents, contents.to_records());
-        let cluster = Cluster::running(origin, later.values(), Instant::ZERO, spec.seed, startup);
+        let cluster = Cluster::running(origin, later.values(), Instant::ZERO, spec.seed);
         Ok(Self {
             primaries: Primaries::count(&ring, &contents),
             bins: Bins::new(&ring),

@@ -24,7 +24,6 @@ use std::time::Duration;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::settings::{Setting, Settings};
 
-use crate::world::cluster::Startup;
 use crate::world::fault::Fault;
 
 /// A parsed scenario.
@@ -133,15 +132,9 @@ impl Scenario {
     }
 
     /// Runs the scenario on a new cluster. `text` must be the source it was parsed from.
-    ///
-    /// The nodes behave as those of the first release did, so that a scenario's output never changes.
     #[must_use]
     pub fn run(&self, text: &str) -> ScenarioResult {
-        self.run_with(text, Startup::Legacy)
-    }
-
-    fn run_with(&self, text: &str, startup: Startup) -> ScenarioResult {
-        let mut runner = runner::Runner::new(&self.setup, startup);
+        let mut runner = runner::Runner::new(&self.setup);
         let mut differences = Vec::new();
         let mut outputs = Vec::new();
         for step in &self.steps {

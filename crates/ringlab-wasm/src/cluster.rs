@@ -43,7 +43,7 @@ pub struct Cluster {
 #[wasm_bindgen]
 impl Cluster {
     /// Creates a cluster preloaded with `keys`. `names` and `values` are parallel lists of
-    /// settings.
+    /// settings. With `like_server`, the other settings are the server's.
     ///
     /// # Errors
     ///
@@ -56,41 +56,19 @@ impl Cluster {
         names: Vec<String>,
         values: Vec<String>,
         keys: &Keyspace,
+        like_server: bool,
     ) -> Result<Self, JsValue> {
-        let options = Options {
-            seed,
-            virtual_nodes,
-            nodes,
-            settings: options::settings(&names, &values)?,
-        };
-        let spec = options.into_spec(keys.keys.len().into())?;
-        Self::with_engine(Engine::new(spec, keys.keys.clone()))
-    }
-
-    /// Creates a cluster like the constructor, whose nodes start as the server's do.
-    ///
-    /// # Errors
-    ///
-    /// Fails if a node, setting or option is invalid.
-    #[wasm_bindgen(js_name = likeServer)]
-    pub fn like_server(
-        seed: u32,
-        virtual_nodes: u32,
-        nodes: NewNodes,
-        names: Vec<String>,
-        values: Vec<String>,
-        keys: &Keyspace,
-    ) -> Result<Self, JsValue> {
-        let settings = AllSettings::parse(&names, &values, Parameter::all())?;
+        let settings = AllSettings::parse(&names, &values)?;
         let config = settings.later_config()?;
+        let defaults = like_server.then_some((Setting::AntiEntropy, 1));
         let options = Options {
             seed,
             virtual_nodes,
             nodes,
-            settings: [vec![(Setting::AntiEntropy, 1)], settings.level_1].concat(),
+            settings: defaults.into_iter().chain(settings.level_1).collect(),
         };
         let spec = options.into_spec(keys.keys.len().into())?;
-        Self::with_engine(Engine::like_server(spec, &config, keys.keys.clone()))
+        Self::with_engine(Engine::new(spec, &config, keys.keys.clone()))
     }
 
     /// Returns a number for the client with this name, for use in requests.
@@ -156,7 +134,7 @@ impl Cluster {
     ///
     /// Fails if a setting is unknown or its value is invalid.
     pub fn set(&mut self, names: Vec<String>, values: Vec<String>) -> Result<(), JsValue> {
-        let settings = AllSettings::parse(&names, &values, self.engine.parameters())?;
+        let settings = AllSettings::parse(&names, &values)?;
         self.handle(Command::Set(settings.level_1))?;
         for (parameter, value) in settings.later {
             let changed = self.engine.configure(parameter, value);

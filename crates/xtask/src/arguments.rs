@@ -137,7 +137,6 @@ Usage: cargo xtask TASK
   sim --seed S            Replay one seed and print its trace
       --keep 3,7-9          Run only these steps of its script
       --export FILE         Write its operation history
-      --legacy              Start its nodes with the released constructors
       --conditional         Add conditional writes and expiry, which every fourth seed has
   sim --check FILE        Check an exported history
   fuzz [TARGET...]        Fuzz the parsers; --minutes M sets the time per target

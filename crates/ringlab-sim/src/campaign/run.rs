@@ -7,7 +7,6 @@ mod api;
 mod disks;
 mod fault_limits;
 mod interruption;
-mod legacy_operator;
 mod liveness;
 mod operator;
 mod remedies;
@@ -30,7 +29,7 @@ use ringlab_core::store::protocol::layout::Stage;
 use ringlab_core::time::Instant;
 
 use self::operator::Operator;
-use self::rows::{preloaded_keyspace, row_value};
+use self::rows::row_value;
 use crate::campaign::checker::{
     self, AcceptedLosses, ApiChecker, Check, CheckContext, Exception, Invariant, Violation,
     Violations,
@@ -38,12 +37,12 @@ use crate::campaign::checker::{
 use crate::campaign::fault::{ActiveFault, Fault, NodeIndex};
 use crate::campaign::operation_history::{Guarantees, OperationHistory};
 use crate::campaign::oracle::{KeyHistory, Oracle};
-use crate::campaign::script::{Action, Choice, Keep, Recipients, Script};
+use crate::campaign::script::{Action, Choice, Keep, Recipients};
 use crate::campaign::settings_bounds::SettingsBounds;
 use crate::campaign::trial::{Trial, TrialAction};
 use crate::campaign::workload::api::{Restart, Server};
 use crate::campaign::workload::{ConditionalWrites, OperationRecord, Users, key_name};
-use crate::world::cluster::{Cluster, InitialState, Node, Observed, Startup, WorldOptions};
+use crate::world::cluster::{Cluster, InitialState, Node, Observed, WorldOptions};
 use crate::world::fault::Fault as WorldFault;
 use crate::world::network::NetworkFaultCounts;
 
@@ -103,7 +102,7 @@ struct Run<'a> {
     refills: BTreeMap<NodeId, disks::DiskUsage>,
     replacing: replacing::ReplacingWrites,
     backups: BTreeMap<NodeId, restores::Backup>,
-    /// When the servers next check on their cluster. `None` while the nodes are not servers.
+    /// When the servers next check on their cluster. A test may turn that off.
     next_supervision: Option<Instant>,
     /// The node that cannot start again, and has to be replaced.
     dead: Option<NodeId>,
@@ -112,8 +111,6 @@ struct Run<'a> {
     /// Whether the operator treats the running victim as dead, because it has lost state that other
     /// nodes depend on.
     is_victim_abandoned: bool,
-    /// Whether the operator has had a change taken over without the dead node.
-    is_taken_over: bool,
     /// The node chosen to replace the dead one.
     replacement: Option<NodeSpec>,
     /// Nodes that have reported a disk failure and not crashed since.
@@ -134,18 +131,6 @@ struct Run<'a> {
     rested: Option<Duration>,
     /// Receives trace lines. Formatting is expensive, so it is skipped when this is `None`.
     trace: Option<&'a mut dyn FnMut(String)>,
-}
-
-/// Runs the steps of `script` that `keep` selects, on nodes started by `Node::bootstrap` and
-/// `Node::open`. To test what the server runs, use [`Trial::from_seed`].
-#[must_use]
-pub fn run(script: &Script, keep: &Keep) -> Verdict {
-    Trial::from(script).run(keep)
-}
-
-/// Runs a script like [`run`], passing a readable line to `trace` for each step and observation.
-pub fn run_traced(script: &Script, keep: &Keep, trace: &mut dyn FnMut(String)) -> Verdict {
-    Trial::from(script).run_traced(keep, trace)
 }
 
 impl Trial {
@@ -179,36 +164,30 @@ impl Trial {
         let setup = &self.setup;
         let nodes = (0..setup.nodes).map(|id| operator.node_spec(id, Weight::ONE));
         let ring = Ring::with_nodes(setup.virtual_nodes, nodes);
-        let mut origin = InitialState {
+        let origin = InitialState {
             ring: ring.expect("node ids and names are distinct"),
             settings: setup.settings,
-            keyspace: Arc::new(preloaded_keyspace(0)),
-            cells: Vec::new(),
+            keyspace: Arc::default(),
+            cells: self.initial_records().collect(),
             coordinators: Vec::new(),
         };
-        if let Startup::Server { old_releases } = &self.startup {
-            origin.cells = self.initial_records().collect();
-            let mut cluster = Cluster::like_server(
-                origin,
-                WorldOptions::DATA_CENTRE,
-                START_TIME,
-                seed,
-                old_releases.clone(),
-                self.disk_bytes(),
-            );
-            // About a third of the seeds. The modulus is odd so that they include every kind of trial.
-            if self.seed % 11 >= 7 {
-                cluster.sync_in_background();
-            }
-            if self.has_batches {
-                cluster.send_in_batches();
-                cluster.compact_in_background();
-            }
-            cluster
-        } else {
-            origin.keyspace = Arc::new(preloaded_keyspace(setup.rows));
-            Cluster::new(origin, WorldOptions::DATA_CENTRE, START_TIME, seed)
+        let mut cluster = Cluster::like_server(
+            origin,
+            WorldOptions::DATA_CENTRE,
+            START_TIME,
+            seed,
+            self.startup.old_releases.clone(),
+            self.disk_bytes(),
+        );
+        // About a third of the seeds. The modulus is odd so that they include every kind of trial.
+        if self.seed % 11 >= 7 {
+            cluster.sync_in_background();
         }
+        if self.has_batches {
+            cluster.send_in_batches();
+            cluster.compact_in_background();
+        }
+        cluster
     }
 }
 
@@ -264,11 +243,10 @@ impl<'a> Run<'a> {
             unexplained_wait: None,
             refills: BTreeMap::new(),
             backups: BTreeMap::new(),
-            next_supervision: (trial.startup != Startup::Legacy).then_some(START_TIME),
+            next_supervision: Some(START_TIME),
             dead: None,
             is_dead_removed: false,
             is_victim_abandoned: false,
-            is_taken_over: false,
             replacement: None,
             failed: BTreeSet::new(),
             durability_violations: 0,

@@ -311,7 +311,7 @@ impl Trial {
                 }
             }
         }
-        self.startup = Startup::Server { old_releases };
+        self.startup = Startup { old_releases };
         if self.setup.mix.huge_one_in > 0 {
             self.steps
                 .push((self.draw_time(rng), TrialAction::LimitSiblingBytes));
@@ -375,7 +375,7 @@ fn draw_node(rng: &mut SimRng) -> NodeIndex {
     NodeIndex(rng.up_to(63))
 }
 
-/// Runs exactly the script's steps, on nodes started by `Node::bootstrap` and `Node::open`.
+/// Runs exactly the script's steps.
 impl From<&Script> for Trial {
     fn from(script: &Script) -> Self {
         let steps = script.steps.iter();
@@ -383,7 +383,7 @@ impl From<&Script> for Trial {
         Self {
             seed: script.seed,
             setup: script.setup.clone(),
-            startup: Startup::Legacy,
+            startup: Startup::latest(),
             zones: 0,
             has_unsafe_restores: false,
             has_widespread_damage: false,
@@ -402,9 +402,7 @@ impl fmt::Display for Trial {
             let spread = self.setup.settings.replication.spread;
             write!(f, ", {} zones, spread {spread:?}", self.zones)?;
         }
-        if let Startup::Server { old_releases } = &self.startup
-            && let Some(lowest) = old_releases.values().min()
-        {
+        if let Some(lowest) = self.startup.old_releases.values().min() {
             write!(f, ", starting at level {lowest}")?;
         }
         if self.has_widespread_damage {

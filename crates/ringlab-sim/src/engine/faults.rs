@@ -312,8 +312,6 @@ impl Engine {
     fn wipe(&mut self, node: NodeId) {
         self.crash(node);
         self.cluster.inject(WorldFault::Wipe(node));
-        // No disk accounts for the node's dots any more, so nodes need random actors from now on.
-        self.cluster.use_random_actors();
         self.faults.wiped.insert(node);
         self.faults.has_erased = true;
         self.faults.differing.remove(&node);

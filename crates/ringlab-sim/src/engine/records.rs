@@ -22,7 +22,7 @@ impl Engine {
         records.retain(|key, _| destroyed.contains(key.token()));
 
         let mut readable: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
-        readable.retain(|&id| self.cluster.start_again(id).is_ok());
+        readable.retain(|&id| self.cluster.recover(id).is_ok());
         let nodes = || readable.iter().filter_map(|&id| self.cluster.node(id));
 
         // A user's key may exist only in hints.

@@ -103,26 +103,16 @@ impl Engine {
         config.unwrap_or_else(|| unreachable!("the settings were validated"))
     }
 
-    /// Iterates over the settings that the nodes' protocol level has.
-    pub fn parameters(&self) -> impl Iterator<Item = Parameter> + use<> {
-        let is_server = self.cluster.is_server();
-        Parameter::all().filter(move |parameter| is_server || parameter.setting().is_some())
-    }
-
-    /// Changes any one of the [`parameters`](Self::parameters). For a [`Setting`], this is the same as
+    /// Changes any one setting. For a [`Setting`], this is the same as
     /// passing [`Command::Set`] to [`handle`](Self::handle), and a rejection is reported that way.
     ///
     /// # Errors
     ///
-    /// Fails if the nodes lack the setting, or the value is invalid.
+    /// Fails if the value is invalid.
     pub fn configure(&mut self, parameter: Parameter, value: u64) -> Result<(), ConfigError> {
         if let Some(setting) = parameter.setting() {
             self.handle(Command::Set(vec![(setting, value)]));
             return Ok(());
-        }
-        if !self.cluster.is_server() {
-            let name = parameter.name().to_owned();
-            return Err(ConfigError::Unknown { name });
         }
         let later = LaterSettings::of(&self.config().with(&[(parameter, value)])?);
         if later != self.later {

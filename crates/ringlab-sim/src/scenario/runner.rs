@@ -14,7 +14,7 @@ use ringlab_core::store::protocol::layout::MembershipChange;
 use ringlab_core::store::protocol::message::{Command, Event, Outcome, RequestId};
 
 use super::{Action, Setup, User};
-use crate::world::cluster::{Cluster, Node, Observation, Startup};
+use crate::world::cluster::{Cluster, Node, Observation};
 use crate::world::disk::IDENTITY_FILE;
 use crate::world::origin::{node_spec, steady_cluster, uniform_ring};
 
@@ -32,10 +32,10 @@ pub(super) struct Runner {
 }
 
 impl Runner {
-    pub(super) fn new(setup: &Setup, startup: Startup) -> Self {
+    pub(super) fn new(setup: &Setup) -> Self {
         let ring = uniform_ring(setup.nodes, setup.virtual_nodes);
         Self {
-            cluster: steady_cluster(ring, setup.settings, startup),
+            cluster: steady_cluster(ring, setup.settings),
             contexts: SortedMap::new(),
             requests: 0,
         }

@@ -87,58 +87,6 @@ fn scenarios_produce_expected_output() {
     }
 }
 
-/// The steps whose output differs on current nodes, by scenario, with the reasons as comments.
-const ON_CURRENT_NODES: &str = include_str!("../../data/scenarios-on-current-nodes.txt");
-
-/// Returns the comments that follow the line `heading` in [`ON_CURRENT_NODES`].
-fn comments_under(heading: &str) -> String {
-    let lines = ON_CURRENT_NODES.lines().skip_while(|line| *line != heading);
-    let comments = lines.skip(1).take_while(|line| line.starts_with('#'));
-    comments.flat_map(|line| [line, "\n"]).collect()
-}
-
-#[test]
-#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
-fn scenarios_differ_on_current_nodes_only_for_stated_reasons() {
-    let introduction = ON_CURRENT_NODES.lines().take_while(|line| !line.is_empty());
-    let mut actual: String = introduction.flat_map(|line| [line, "\n"]).collect();
-    let mut unexplained: Vec<&&str> = Vec::new();
-    for (name, text) in SCENARIOS {
-        let scenario = Scenario::parse(text).unwrap();
-        let differences = scenario.run_with(text, Startup::latest()).differences;
-        if differences.is_empty() {
-            continue;
-        }
-        let heading = format!("== {name}");
-        let reasons = comments_under(&heading);
-        unexplained.extend(reasons.is_empty().then_some(name));
-        actual += &format!("\n{heading}\n{reasons}");
-        for (line, released, current) in differences {
-            actual += &format!("{line}: {}\n", text.lines().nth(line - 1).unwrap());
-            actual.extend(released.iter().map(|output| format!("- {output}\n")));
-            actual.extend(current.iter().map(|output| format!("+ {output}\n")));
-        }
-    }
-    if std::env::var_os(REWRITE_VARIABLE).is_some() {
-        let path = concat!(
-            env!("CARGO_MANIFEST_DIR"),
-            "/data/scenarios-on-current-nodes.txt"
-        );
-        return std::fs::write(path, actual).unwrap();
-    }
-    let mut lines = ON_CURRENT_NODES.lines().zip(actual.lines()).zip(1..);
-    assert!(
-        actual == ON_CURRENT_NODES,
-        "scenarios-on-current-nodes.txt differs, first in {:?}\n\
-         rewrite: {REWRITE_VARIABLE}=1 cargo test -p ringlab-sim scenario -- --include-ignored",
-        lines.find(|((recorded, seen), _)| recorded != seen)
-    );
-    assert!(
-        unexplained.is_empty(),
-        "say why these differ: {unexplained:?}"
-    );
-}
-
 /// Returns the backticked names, except paths, in the guide's "Scenarios" section.
 fn documented() -> Vec<&'static str> {
     let sections = DOCUMENT.split("\n## ");

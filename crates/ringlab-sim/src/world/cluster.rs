@@ -311,8 +311,7 @@ impl Cluster {
     fn handle(&mut self, id: NodeId, input: Input) {
         let now = self.local_time(id);
         // A server reads the wall clock as it runs, so a pause before its start does not set it back.
-        let epoch = (self.is_server() && matches!(input, Input::Start))
-            .then(|| self.wall_time(id, Instant::ZERO));
+        let epoch = matches!(input, Input::Start).then(|| self.wall_time(id, Instant::ZERO));
         // Inputs for a removed or crashed node are dropped.
         let host = self.hosts.get_mut_near(&id, id.index());
         let Some(host) = host.filter(|host| !host.is_down) else {

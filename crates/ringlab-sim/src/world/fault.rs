@@ -85,7 +85,7 @@ impl Cluster {
             Fault::Pause(node) => self.pause(node),
             Fault::Resume(node) => self.resume(node),
             Fault::Crash(node) => self.crash(node),
-            Fault::Restart(node) => return self.start_again(node),
+            Fault::Restart(node) => return self.recover(node),
             Fault::Wipe(node) => self.wipe(node),
             Fault::LoseLog(node, loss) => self.lose_log(node, loss),
             Fault::Upgrade(node) => self.upgrade(node),

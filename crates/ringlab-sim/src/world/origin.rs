@@ -8,7 +8,7 @@ use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::storage::LsmSettings;
 use ringlab_core::time::Instant;
 
-use crate::world::cluster::{Cluster, InitialState, Startup, WorldOptions};
+use crate::world::cluster::{Cluster, InitialState, WorldOptions};
 use crate::world::disk::DiskOptions;
 use crate::world::network::NetworkOptions;
 
@@ -32,7 +32,7 @@ pub(crate) fn uniform_ring(nodes: u32, virtual_nodes: u32) -> Ring {
 }
 
 /// Creates an empty cluster with constant network latency, and starts recording observations.
-pub(crate) fn steady_cluster(ring: Ring, settings: Settings, startup: Startup) -> Cluster {
+pub(crate) fn steady_cluster(ring: Ring, settings: Settings) -> Cluster {
     let origin = InitialState {
         ring,
         settings,
@@ -44,7 +44,7 @@ pub(crate) fn steady_cluster(ring: Ring, settings: Settings, startup: Startup) -
         network: NetworkOptions::STEADY,
         disk: DiskOptions::SOLID_STATE,
     };
-    let mut cluster = Cluster::build(origin, world, START_TIME, 1, LsmSettings::SMALL, 0, startup);
+    let mut cluster = Cluster::build(origin, world, START_TIME, 1, LsmSettings::SMALL, 0);
     cluster.record_observations();
     cluster
 }

@@ -52,7 +52,7 @@ fn older_copy_loses_no_write() {
 #[test]
 fn catches_older_copy_without_entropy() {
     assert_caught(Invariant::DotsAreUnique, 10 * SEEDS, |seed| {
-        with_rollbacks(seed, TestCluster::restart_without_safeguards)
+        with_rollbacks(seed, TestCluster::restart_without_entropy)
     });
 }
 

@@ -37,7 +37,7 @@ export interface Settings {
   logSegmentBytes?: number | string;
 }
 
-/** The settings of a cluster that was created with `likeServer`. */
+/** Every setting that a server has. */
 export interface ServerSettings extends Settings {
   siblingBytesMax?: number | string;
 }
@@ -51,8 +51,8 @@ export interface ClusterOptions {
   readonly seed?: number;
   readonly settings?: ServerSettings;
   /**
-   * Whether the nodes start as a server's do, with its limits, anti-entropy and recovery.
-   * Defaults to `false`, which keeps the histories of earlier releases.
+   * Whether to turn anti-entropy on, as a server does. Defaults to `false`, so that a replica stays
+   * out of date until a read or a hint repairs it.
    */
   readonly likeServer?: boolean;
   /** What it holds at first; nothing unless told. */

@@ -37,8 +37,7 @@ export class Cluster extends Handle {
     const none = keys === undefined ? Keyspace.from([]) : undefined;
     try {
       const loaded = rawOf(keys ?? none, Keyspace);
-      const create = likeServer ? RawCluster.likeServer : (...given) => new RawCluster(...given);
-      super(attempt(() => create(seed, virtualNodes, rawNodes(specs), ...chosen, loaded)));
+      super(attempt(() => new RawCluster(seed, virtualNodes, rawNodes(specs), ...chosen, loaded, likeServer)));
     } finally {
       none?.free();
     }

@@ -1,4 +1,4 @@
-// The simulated store under rebuilds and faults, and warnings about unknown options.
+// The simulated store under rebuilds and faults.
 
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
@@ -59,8 +59,9 @@ export function recovery(folder) {
     assert.ok(gone.length > 0);
     assert.equal(cluster.snapshot().change.lost.keys, gone.length);
   });
-  check("`likeServer` adds the server's settings and limits", () => {
-    assert.throws(() => new Cluster({ settings: { siblingBytesMax: 6 } }), { code: 'BAD_SETTING' });
+  check("a cluster has the server's limits, and `likeServer` its anti-entropy", () => {
+    const { settings } = new Cluster({ settings: { siblingBytesMax: 6 } }).snapshot();
+    assert.deepEqual([settings.antiEntropy, settings.siblingBytesMax], ['off', 6]);
     assert.throws(() => new Cluster({ likeServer: 'yes' }), { code: 'BAD_OPTION' });
     const cluster = new Cluster({ likeServer: true, settings: { siblingBytesMax: 6 } });
     const { antiEntropy, siblingBytesMax } = cluster.snapshot().settings;
@@ -84,63 +85,4 @@ export function recovery(folder) {
       );
     });
   }
-}
-
-export function warningsOf(call) {
-  const [original, messages] = [console.warn, []];
-  console.warn = (message) => messages.push(message);
-  try {
-    call();
-  } finally {
-    console.warn = original;
-  }
-  return messages;
-}
-
-export function warnings(folder) {
-  const installed = createRequire(join(folder, 'package.json'));
-  const { Cluster, HashRing, Keyspace } = installed('ringlab/cluster');
-  const { Placement } = installed('ringlab/placement');
-  const ring = new HashRing({ nodes: ['a', 'b'] });
-  for (const [advice, call] of [
-    ['`virtualNodes`', () => new HashRing({ vnodes: 10 })],
-    ['nodes, virtualNodes, cache', () => new HashRing({ colour: 'red' })],
-    ['`weight`', () => new HashRing({ nodes: [{ name: 'a', wieght: 2 }] })],
-    ['`settings: { n }`', () => new Cluster({ n: 5 })],
-    ['`settings: { readRepair }`', () => new Cluster({ read_repair: 'blocking' })],
-    ['`zone`', () => new Cluster().add({ rack: 'r1' })],
-    ['`spread`', () => ring.preferenceList('k', 2, { zones: true })],
-    ['`n`', () => ring.movementTo(ring, { replicas: 2 })],
-    ['`requests`', () => Keyspace.from([{ key: 'k', hits: 2 }])],
-    ['`loadFactor`', () => new Placement('bounded-loads', ['a'], { factor: 2 })],
-  ]) {
-    check(`an unknown option warns once and names ${advice}`, () => {
-      assert.deepEqual(
-        warningsOf(call).map((message) => message.includes(advice)),
-        [true],
-      );
-      assert.deepEqual(warningsOf(call), []);
-    });
-  }
-  check('`fromText` warns of unassigned slots, and `parse` refuses them', () => {
-    const { Placement: Imported } = installed('ringlab/import');
-    const half = '07c3 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 0-8191\n';
-    const locate = (options) => () =>
-      assert.equal(Imported.fromText('redis', half, options).primary('bar'), '127.0.0.1:7001');
-    assert.match(warningsOf(locate()).join(), /only 8192 of 16384 slots/);
-    assert.deepEqual(warningsOf(locate({ allowUnassignedSlots: true })), []);
-    assert.throws(locate({ allowUnassignedSlots: false }), { code: 'BAD_TOPOLOGY' });
-    assert.throws(() => Imported.parse(half, { system: 'redis' }), { code: 'BAD_TOPOLOGY' });
-  });
-  check("saved options and a program's own node fields cause no warning", () => {
-    const saved = new Placement('bounded-loads', ['a'], { loadFactor: 2 }).toJSON();
-    assert.deepEqual(
-      warningsOf(() => [
-        new HashRing(ring.toJSON()),
-        new HashRing({ nodes: [...ring.nodes, { name: 'c', port: 80 }] }),
-        new Placement(saved.algorithm, saved.nodes, saved),
-      ]),
-      [],
-    );
-  });
 }

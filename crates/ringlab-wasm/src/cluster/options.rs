@@ -137,13 +137,9 @@ pub(super) struct AllSettings {
 }
 
 impl AllSettings {
-    /// Parses parallel lists of names and values. Only the `known` settings are accepted.
-    pub(super) fn parse(
-        names: &[String],
-        values: &[String],
-        known: impl Iterator<Item = Parameter>,
-    ) -> Result<Self, JsValue> {
-        let known: Vec<Parameter> = known.filter(|known| known.setting().is_none()).collect();
+    /// Parses parallel lists of names and values.
+    pub(super) fn parse(names: &[String], values: &[String]) -> Result<Self, JsValue> {
+        let known = Vec::from_iter(Parameter::all().filter(|known| known.setting().is_none()));
         let (mut level_1, mut later) = (Vec::new(), Vec::new());
         for (name, value) in names.iter().zip(values) {
             match known.iter().find(|parameter| parameter.name() == name) {

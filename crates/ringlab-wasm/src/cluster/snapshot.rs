@@ -122,9 +122,7 @@ pub(super) fn convert(
         .iter()
         .map(|current| (current.setting.into(), current.value));
     // Later settings are never queued, so the coordinator has the requested values.
-    let later = engine
-        .parameters()
-        .filter(|later| later.setting().is_none());
+    let later = Parameter::all().filter(|later| later.setting().is_none());
     let later = later.map(|parameter| (parameter, engine.config().get(parameter)));
     Snapshot {
         now: millis_at(snapshot.now),

@@ -34,7 +34,7 @@ fn cluster() -> Cluster {
     }
     let (names, values) = (vec!["r".to_owned()], vec!["1".to_owned()]);
     let two = nodes(&[(Some("amber"), "1"), (Some("birch"), "1.5")]);
-    Cluster::new(7, 64, two, names, values, &builder.finish()).unwrap()
+    Cluster::new(7, 64, two, names, values, &builder.finish(), false).unwrap()
 }
 
 #[wasm_bindgen_test]

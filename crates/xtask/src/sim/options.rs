@@ -73,7 +73,7 @@ pub(crate) fn parse(args: &[OsString]) -> Result<Mode, Failure> {
             Arg::Long("trained") => build = Build::Trained,
             Arg::Long("api") => trials = Trials::Api,
             Arg::Long("two-nodes") => trials = Trials::TwoNodes,
-            Arg::Long("legacy" | "unsafe-restores" | "conditional") => is_single = true,
+            Arg::Long("unsafe-restores" | "conditional") => is_single = true,
             Arg::Long("seed" | "keep" | "export" | "check") => {
                 is_single = true;
                 parser.value().map_err(usage)?;
@@ -85,7 +85,7 @@ pub(crate) fn parse(args: &[OsString]) -> Result<Mode, Failure> {
         return match seeds {
             None if (until, build) == Default::default() => Ok(Mode::Single(args.to_vec())),
             _ => Err(invalid(
-                "--seed accepts only --keep, --export, --api, --two-nodes, --legacy, \
+                "--seed accepts only --keep, --export, --api, --two-nodes, \
                  --unsafe-restores and --conditional; --check accepts no other option"
                     .into(),
             )),

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use lexopt::prelude::*;
-use ringlab_sim::campaign::script::{Keep, Script};
+use ringlab_sim::campaign::script::Keep;
 use ringlab_sim::campaign::trial::Trial;
 
 /// The task selected on the command line.
@@ -37,7 +37,6 @@ pub(crate) enum Mode {
     Conditional,
     Api,
     TwoNodes,
-    Legacy,
 }
 
 impl Mode {
@@ -48,7 +47,6 @@ impl Mode {
             Self::Conditional => Trial::from_seed(seed).with_conditional_writes(),
             Self::Api => Trial::api_from_seed(seed),
             Self::TwoNodes => Trial::two_nodes_from_seed(seed),
-            Self::Legacy => Trial::from(&Script::from_seed(seed)),
         }
     }
 
@@ -60,14 +58,13 @@ impl Mode {
             Self::Conditional => " --conditional",
             Self::Api => " --api",
             Self::TwoNodes => " --two-nodes",
-            Self::Legacy => " --legacy",
         }
     }
 }
 
 pub(crate) const USAGE: &str = "\
-usage: sim --seeds A..B [--until-failure] [--no-shrink] [--api | --legacy | --unsafe-restores | --conditional | --two-nodes]
-       sim --seed S [--keep 3,7-9] [--export FILE] [--api | --legacy | --unsafe-restores | --conditional | --two-nodes]
+usage: sim --seeds A..B [--until-failure] [--no-shrink] [--api | --unsafe-restores | --conditional | --two-nodes]
+       sim --seed S [--keep 3,7-9] [--export FILE] [--api | --unsafe-restores | --conditional | --two-nodes]
        sim --check FILE
        sim --link URL [--keys FILE]";
 
@@ -89,7 +86,6 @@ pub(crate) fn parse(mut parser: lexopt::Parser) -> Result<Task, lexopt::Error> {
             Long("conditional") => mode = Mode::Conditional,
             Long("api") => mode = Mode::Api,
             Long("two-nodes") => mode = Mode::TwoNodes,
-            Long("legacy") => mode = Mode::Legacy,
             Long("unsafe-restores") => mode = Mode::UnsafeRestores,
             _ => return Err(argument.unexpected()),
         }

@@ -10,7 +10,7 @@ use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::protocol::layout::MembershipChange;
 
 use super::*;
-use crate::world::cluster::{Cluster, Observation, Startup};
+use crate::world::cluster::{Cluster, Observation};
 use crate::world::origin::{START_TIME, steady_cluster, uniform_ring};
 use crate::world::random::SimRng;
 
@@ -83,12 +83,14 @@ fn swarms_vary_and_cover_all_kinds() {
 }
 
 fn cluster() -> Cluster {
-    steady_cluster(uniform_ring(3, 8), Settings::DEFAULT, Startup::Legacy)
+    steady_cluster(uniform_ring(3, 8), Settings::DEFAULT)
 }
 
 #[test]
 fn reset_drops_messages_in_flight() {
     let mut cluster = cluster();
+    // Nodes that have just started exchange checkpoints.
+    cluster.run(Duration::from_millis(500));
     let change = MembershipChange {
         remove: vec![NodeId(2)],
         ..MembershipChange::default()

@@ -5,8 +5,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
 use crate::campaign::injected_bug::InjectedBug;
-use crate::campaign::run;
-use crate::campaign::script::{Keep, Script};
+use crate::campaign::script::Keep;
 use crate::campaign::trial::Trial;
 
 /// Number of simulated runs to check.
@@ -182,7 +181,7 @@ fn checks_only_declared_guarantees() {
 fn accepts_simulated_histories() {
     let mut regular = 0;
     for seed in 0..SEEDS {
-        let verdict = run::run(&Script::from_seed(seed), &Keep::All);
+        let verdict = Trial::from_seed(seed).run(&Keep::All);
         let text = verdict.chronicle.write().unwrap();
         regular += u64::from(verdict.chronicle.promises.regular);
         let replay =

@@ -14,6 +14,7 @@ use super::*;
 use crate::campaign::history_checker::check_history;
 use crate::campaign::injected_bug::InjectedBug;
 use crate::campaign::script::MembershipAction;
+use crate::world::cluster::Startup;
 use crate::world::cluster::{Interceptor, Tampered};
 
 /// The node that is restored in [`restores_then_changes`].

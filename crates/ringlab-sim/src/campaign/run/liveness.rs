@@ -88,8 +88,7 @@ impl Run<'_> {
 
     pub(super) fn may_have_bad_sectors(&self) -> bool {
         let disk = self.victim.and_then(|victim| self.cluster.disk(victim));
-        self.cluster.is_server()
-            && disk.is_some_and(|disk| disk.borrow().fault_counts().flipped_bits > 0)
+        disk.is_some_and(|disk| disk.borrow().fault_counts().flipped_bits > 0)
     }
 
     /// Exercises tombstone GC if the grace period fits into a run, and returns whether the cluster
@@ -200,7 +199,7 @@ impl Run<'_> {
     /// If the victim has lost synced state, others may wait for it forever. The first timeout then
     /// declares it dead and restarts the wait.
     pub(super) fn settle(&mut self, mut from: Instant) -> bool {
-        let mut has_last_resort = self.cluster.is_server();
+        let mut has_last_resort = true;
         while let Some(message) = self.pending_work() {
             let now = self.cluster.now();
             if now.since(from) > SETTLE_TIMEOUT && self.ever_lost && !self.is_victim_abandoned {
@@ -220,11 +219,7 @@ impl Run<'_> {
                 return false;
             }
             self.retry_settings();
-            if self.cluster.is_server() {
-                self.follow_advice();
-            } else {
-                self.replace_dead_node();
-            }
+            self.follow_advice();
             self.run_until(now + POLL_INTERVAL);
         }
         true

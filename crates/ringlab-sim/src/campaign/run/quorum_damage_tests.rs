@@ -8,6 +8,7 @@ use ringlab_core::store::model::settings::{Settings, Strictness};
 use ringlab_core::store::protocol::layout::{Layout, Step};
 
 use super::*;
+use crate::campaign::script::Script;
 use crate::campaign::workload::{Keys, Operation, Size};
 use crate::world::disk::{LogLoss, ReadOutage, SimulatedDisk};
 use crate::world::network::{Endpoint, LinkSelector, NetworkFault};
@@ -124,7 +125,6 @@ impl Case {
     fn trial(self, seed: u64) -> Trial {
         let mut trial = Trial::from(&Script::from_seed(seed));
         trial.steps.clear();
-        trial.startup = Startup::latest();
         trial.has_widespread_damage = self.may_lose_writes();
         trial.keeps_every_byte = !self.may_lose_writes();
         let setup = &mut trial.setup;

@@ -1,12 +1,10 @@
 //! The data that a trial's nodes start with.
 
-use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::version::{Dot, Siblings, VersionVector};
 
 use crate::campaign::trial::Trial;
 use crate::campaign::workload::key_name;
-use crate::world::cluster::Startup;
 
 /// The number and size of the records that fill a tight disk. No user accesses them. With much less
 /// data, a node's fixed reserve and ballast would take more than the fifth of the disk that is free.
@@ -19,7 +17,7 @@ impl Trial {
     pub(super) fn initial_records(&self) -> impl Iterator<Item = (Key, Siblings)> {
         // A server stores rows as ordinary records. Anti-entropy would skip them if they had the dot
         // of the shared dataset, which it expects every node to hold.
-        let counter = Dot::PRELOADED.counter + u64::from(self.startup != Startup::Legacy);
+        let counter = Dot::PRELOADED.counter + 1;
         let dot = Dot {
             counter,
             ..Dot::PRELOADED
@@ -62,15 +60,6 @@ pub(super) fn row_key(row: u32) -> Key {
 /// Returns the request count of a preloaded row, which is also its value.
 pub(super) fn row_value(row: u32) -> u64 {
     u64::from(row) + 1
-}
-
-pub(super) fn preloaded_keyspace(rows: u32) -> Keyspace {
-    let mut builder = KeyspaceBuilder::new(rows.into());
-    for row in 0..rows {
-        let pushed = builder.push(key_name(row).as_bytes(), row_value(row), None);
-        pushed.expect("keys are distinct and within the capacity");
-    }
-    builder.finish()
 }
 
 fn key(name: &str) -> Key {

@@ -20,8 +20,6 @@ use crate::world::fault::ClockFault;
 
 /// The recorded history digests of the first seeds, one per line.
 const HISTORIES: &str = include_str!("../../../data/histories.txt");
-/// The digests of the first scripts on nodes from the released constructors. They must never change.
-const LEGACY_HISTORIES: &str = include_str!("../../../data/legacy-histories.txt");
 /// The number of seeds to run. The default is low on wasm32, which is slow.
 const SEEDS: u64 = {
     let is_wasm = cfg!(target_arch = "wasm32");
@@ -335,17 +333,6 @@ fn lower_seeds_are_deterministic_and_pass() {
 #[ignore = "nightly: long campaign"]
 fn upper_seeds_are_deterministic_and_pass() {
     check_seeds(SEEDS / 2..SEEDS);
-}
-
-#[test]
-#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
-fn released_constructors_keep_their_histories() {
-    for (seed, recorded) in (0..SEEDS).zip(LEGACY_HISTORIES.lines()) {
-        let replay = format!("replay: cargo xtask sim --seed {seed} --legacy");
-        let verdict = run(&Script::from_seed(seed), &Keep::All);
-        assert_eq!(verdict.violations, [], "{replay}");
-        assert_eq!(format!("{:016x}", verdict.history.1), recorded, "{replay}");
-    }
 }
 
 #[test]

@@ -59,7 +59,7 @@ impl Cluster {
         self.record(|| Observed::Resumed(node, duration));
         for input in queued {
             // Commands are not scheduled, so one could otherwise reach the node before its start.
-            if self.is_server() && matches!(input, Input::Start) {
+            if matches!(input, Input::Start) {
                 self.handle(node, input);
                 continue;
             }

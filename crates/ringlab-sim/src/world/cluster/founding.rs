@@ -6,7 +6,7 @@ use std::sync::Arc;
 use ringlab_core::ring::NodeId;
 use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::client::Client;
-use ringlab_core::store::node::{format, held_ranges};
+use ringlab_core::store::node::held_ranges;
 use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::store::storage::{LsmSettings, RangeSet};
 use ringlab_core::store::{Input, Level, Parameter};
@@ -15,25 +15,12 @@ use ringlab_core::time::Instant;
 use super::hosts::cells_by_owner;
 use super::timers::Timers;
 use super::{Cluster, InitialState, Startup, USERS, WorldOptions};
-use crate::world::disk::{DiskFaults, SimulatedDisk};
 use crate::world::history::History;
 use crate::world::network::Network;
 use crate::world::random::SimRng;
 use crate::world::schedule::Schedule;
 
 impl Cluster {
-    /// Starts a cluster whose nodes already agree on the layout and hold their data. O(ring points
-    /// x replicas).
-    ///
-    /// # Panics
-    ///
-    /// Panics if the settings are invalid.
-    #[must_use]
-    pub fn new(origin: InitialState, world: WorldOptions, now: Instant, seed: u64) -> Self {
-        let store = LsmSettings::SMALL;
-        Self::build(origin, world, now, seed, store, 0, Startup::Legacy)
-    }
-
     /// Starts a cluster as the server does, on disks of `disk_bytes` each.
     pub(crate) fn like_server(
         origin: InitialState,
@@ -44,7 +31,7 @@ impl Cluster {
         disk_bytes: u64,
     ) -> Self {
         let store = LsmSettings::SMALL;
-        let startup = Startup::Server { old_releases };
+        let startup = Startup { old_releases };
         let mut cluster = Self::without_nodes(&origin, world, now, seed, store, startup);
         (cluster.disk_bytes, cluster.accepts_losses) = (disk_bytes, false);
         cluster.start_founders(origin, 1);
@@ -58,9 +45,9 @@ impl Cluster {
         later: &[(Parameter, u64)],
         now: Instant,
         seed: u64,
-        startup: Startup,
     ) -> Self {
         let (world, store) = (WorldOptions::DATA_CENTRE, LsmSettings::SMALL);
+        let startup = Startup::latest();
         let mut cluster = Self::without_nodes(&origin, world, now, seed, store, startup);
         for id in cluster.add_founders(origin, 0, later) {
             let mut effects = Vec::new();
@@ -82,9 +69,8 @@ impl Cluster {
         seed: u64,
         store: LsmSettings,
         layout_version: u64,
-        startup: Startup,
     ) -> Self {
-        let mut cluster = Self::without_nodes(&origin, world, now, seed, store, startup);
+        let mut cluster = Self::without_nodes(&origin, world, now, seed, store, Startup::latest());
         cluster.start_founders(origin, layout_version);
         cluster
     }
@@ -110,11 +96,9 @@ impl Cluster {
         let mut held = held_ranges(&ring, settings.replication);
         let mut cells = cells_by_owner(origin.cells, &ring, settings);
         let layout = Layout::settled(layout_version, ring.clone(), settings.quorum_config());
-        let mut image = SimulatedDisk::new(self.world.disk, DiskFaults::NONE, self.seed);
-        format(&mut image, &layout).expect("a new disk has no faults");
         let founders: Vec<NodeId> = ring.nodes().map(|node| node.id).collect();
         for &id in &founders {
-            let mut host = self.founding_host(id, &image, layout.clone(), later);
+            let mut host = self.founding_host(id, layout.clone(), later);
             let ranges = held.remove(&id).unwrap_or_default();
             let cells = cells.remove(&id).unwrap_or_default();
             let cells = cells.iter().map(|(key, cell)| (key, cell));

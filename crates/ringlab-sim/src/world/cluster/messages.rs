@@ -47,13 +47,7 @@ impl Cluster {
                 .schedule
                 .push(self.now, ScheduledEvent::Input(from, reply));
         }
-        // Only servers can run different releases.
-        let message = if self.is_server() {
-            message.for_level(self.level_of(to))
-        } else {
-            Some(message)
-        };
-        let Some(message) = message else {
+        let Some(message) = message.for_level(self.level_of(to)) else {
             return;
         };
         // An interceptor can forge messages from other nodes than the one that is running.
@@ -73,7 +67,7 @@ impl Cluster {
         to: NodeId,
         message: &PeerMessage,
     ) -> Option<PeerMessage> {
-        let is_disconnected = self.is_server() && !self.is_up(to) && self.rng.up_to(1) == 0;
+        let is_disconnected = !self.is_up(to) && self.rng.up_to(1) == 0;
         let sender: &Node = self.node(from).filter(|_| is_disconnected)?;
         sender.rejection_of(message)
     }

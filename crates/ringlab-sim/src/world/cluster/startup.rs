@@ -10,7 +10,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::ClusterId;
-use ringlab_core::store::node::{NodeResources, OpenError, StartError, StartOptions};
+use ringlab_core::store::node::{NodeResources, StartError, StartOptions};
 use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::store::protocol::message::Random;
 use ringlab_core::store::{Input, Level, Parameter};
@@ -35,37 +35,21 @@ const SERVER_SETTINGS: Settings = Settings {
 /// assumes that its peer has its own level, so only smaller clusters can mix releases.
 const CONTACTS_MAX: usize = 64;
 
-/// The constructors and options that a cluster starts its nodes with.
+/// The releases that a cluster starts its nodes with.
+///
+/// Nodes start exactly as the server's do. A node knows only what its disk and its peers tell it, reads
+/// its own clock, and is told if its disk was wiped.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Startup {
-    /// `Node::bootstrap` and `Node::open`, for the released constructors, whose histories must not
-    /// change.
-    Legacy,
-    /// `Node::create` and `Node::recover`, with the cluster's initial settings and dataset. The
-    /// protocol level stays 1. A legacy engine switches to this when it wipes a disk or is rebuilt.
-    Recover,
-    /// `Node::create` and `Node::recover`, exactly as the server calls them. A node knows only
-    /// what its disk and its peers tell it, reads its own clock, and is told if its disk was wiped.
-    Server {
-        /// The nodes that have not been upgraded to the latest protocol level.
-        old_releases: SortedMap<NodeId, Level>,
-    },
+pub(crate) struct Startup {
+    /// The nodes that have not been upgraded to the latest protocol level.
+    pub(crate) old_releases: SortedMap<NodeId, Level>,
 }
 
 impl Startup {
     /// Starts servers that all have the latest release.
     pub(crate) fn latest() -> Self {
-        Self::Server {
-            old_releases: SortedMap::new(),
-        }
-    }
-
-    /// Returns the closest startup whose nodes never repeat the dots of a disk that is gone.
-    pub(super) fn with_random_actors(&self) -> Self {
-        match self {
-            Self::Legacy => Self::Recover,
-            other => other.clone(),
-        }
+        let old_releases = SortedMap::new();
+        Self { old_releases }
     }
 }
 
@@ -74,42 +58,33 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Fails if the node cannot recover its state. It then stays down, and can be wiped.
-    pub fn restart(&mut self, id: NodeId) -> Result<(), OpenError> {
-        let settings = self.settings;
-        self.restart_with(id, |resources| Node::open(id, settings, resources))
-    }
-
-    /// Restarts a crashed node as a server does, through `Node::recover`. Unlike
-    /// [`restart`](Self::restart), this refills a wiped node and is safe after
-    /// [`roll_back`](Self::roll_back).
-    ///
-    /// # Errors
-    ///
     /// Fails if the disk is refused or the node cannot recover its state. It then stays down.
     pub fn recover(&mut self, id: NodeId) -> Result<(), StartError> {
         let mut options = self.start_options(id);
         options.peers = self.contacts();
-        let settings = self.recovery_settings();
-        self.restart_with(id, |resources| Node::recover(&options, settings, resources))
+        self.recover_with(&options)
     }
 
-    /// Makes nodes start with random actors from now on, as servers always do.
-    pub(crate) fn use_random_actors(&mut self) {
-        self.startup = self.startup.with_random_actors();
+    /// Like [`Self::recover`], with the options that the caller chooses.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::recover`].
+    pub fn recover_with(&mut self, options: &StartOptions) -> Result<(), StartError> {
+        let Some(host) = self.hosts.get(&options.node).filter(|host| host.is_down) else {
+            return Ok(());
+        };
+        let disk = host.disk.clone();
+        let node = Node::recover(options, SERVER_SETTINGS, self.resources(disk.clone()));
+        // The power may have failed again during recovery.
+        let node = node.inspect_err(|_| disk.borrow_mut().crash())?;
+        self.start_host(options.node, Host::new(node, disk));
+        Ok(())
     }
 
     /// Returns the time since the Unix epoch on an accurate clock.
     pub(crate) fn unix_time(&self) -> Duration {
         self.unix_time_at(self.now)
-    }
-
-    /// Restarts a crashed node with the cluster's [`Startup`].
-    pub(crate) fn start_again(&mut self, id: NodeId) -> Result<(), StartError> {
-        match self.startup {
-            Startup::Legacy => Ok(self.restart(id)?),
-            Startup::Recover | Startup::Server { .. } => self.recover(id),
-        }
     }
 
     /// Starts a node with an empty disk, unless the id is in use.
@@ -119,57 +94,32 @@ impl Cluster {
         }
         let disk = self.empty_disk(id);
         let resources = self.resources(disk.clone());
-        let node = if self.startup == Startup::Legacy {
-            Node::open(id, self.settings, resources).map_err(StartError::from)
-        } else {
-            let mut options = self.start_options(id);
-            if self.is_server() {
-                options.peers = self.contacts();
-            }
-            Node::recover(&options, self.recovery_settings(), resources)
-        };
+        let mut options = self.start_options(id);
+        options.peers = self.contacts();
+        let node = Node::recover(&options, SERVER_SETTINGS, resources);
         let host = Host::new(node.expect("a new disk has no faults"), disk);
         self.start_host(id, host);
     }
 
-    /// Creates a founding member. `image` is a disk formatted for `layout`, and `later` has the
-    /// settings that `Settings` lacks.
+    /// Creates a founding member. `later` has the settings that `Settings` lacks.
     pub(super) fn founding_host(
         &mut self,
         id: NodeId,
-        image: &SimulatedDisk,
         layout: Layout,
         later: &[(Parameter, u64)],
     ) -> Host {
-        let (node, disk);
-        if self.startup == Startup::Legacy {
-            disk = Rc::new(RefCell::new(image.copy(disk_seed(self.seed, id))));
-            let resources = self.resources(disk.clone());
-            node = Node::bootstrap(id, self.settings, layout, resources).map_err(StartError::from);
-        } else {
-            disk = self.empty_disk(id);
-            let mut options = self.start_options(id);
-            options.settings = later.to_vec();
-            node = Node::create(
-                &options,
-                self.settings,
-                layout,
-                self.resources(disk.clone()),
-            );
-        }
+        let disk = self.empty_disk(id);
+        let mut options = self.start_options(id);
+        options.settings = later.to_vec();
+        let resources = self.resources(disk.clone());
+        let node = Node::create(&options, self.settings, layout, resources);
         Host::new(node.expect("the cluster's settings must be valid"), disk)
     }
 
     /// Stops a server and installs the latest release on it.
     pub(crate) fn upgrade(&mut self, id: NodeId) {
         self.crash(id);
-        if let Startup::Server { old_releases } = &mut self.startup {
-            old_releases.remove(&id);
-        }
-    }
-
-    pub(crate) const fn is_server(&self) -> bool {
-        matches!(self.startup, Startup::Server { .. })
+        self.startup.old_releases.remove(&id);
     }
 
     /// Returns whether every node is a server with the latest release.
@@ -181,10 +131,8 @@ impl Cluster {
 
     /// Returns the protocol level of the release on a node.
     pub(super) fn level_of(&self, id: NodeId) -> Level {
-        match &self.startup {
-            Startup::Legacy | Startup::Recover => Level::V1,
-            Startup::Server { old_releases } => *old_releases.get(&id).unwrap_or(&Level::LATEST),
-        }
+        let old = self.startup.old_releases.get(&id);
+        *old.unwrap_or(&Level::LATEST)
     }
 
     /// Returns every node except `id`, whether it is up or down.
@@ -195,7 +143,7 @@ impl Cluster {
 
     /// Has a server that has started agree on a protocol level with each of its peers.
     pub(super) fn connect(&mut self, id: NodeId) {
-        if !self.is_server() || self.hosts.len() > CONTACTS_MAX {
+        if self.hosts.len() > CONTACTS_MAX {
             return;
         }
         for peer in self.peers_of(id) {
@@ -204,27 +152,6 @@ impl Cluster {
             self.handle(peer, Input::PeerLevel { peer: id, level });
         }
         self.introduce_clocks(id);
-    }
-
-    fn restart_with<E>(
-        &mut self,
-        id: NodeId,
-        open: impl FnOnce(NodeResources<NodeDisk>) -> Result<Node, E>,
-    ) -> Result<(), E> {
-        let Some(host) = self.hosts.get(&id).filter(|host| host.is_down) else {
-            return Ok(());
-        };
-        let disk = host.disk.clone();
-        let node = match open(self.resources(disk.clone())) {
-            Ok(node) => node,
-            Err(error) => {
-                // The power may have failed again during recovery.
-                disk.borrow_mut().crash();
-                return Err(error);
-            }
-        };
-        self.start_host(id, Host::new(node, disk));
-        Ok(())
     }
 
     fn start_host(&mut self, id: NodeId, mut host: Host) {
@@ -238,44 +165,25 @@ impl Cluster {
     }
 
     fn start_options(&mut self, id: NodeId) -> StartOptions {
-        let time = self.unix_time();
+        let time = self.wall_time(id, self.local_time(id));
         let mut options = StartOptions::new(id, ClusterId(self.seed), time, self.rng.next_u64());
         options.level = self.level_of(id);
-        if self.is_server() {
-            options.unix_time = self.wall_time(id, self.local_time(id));
-            options.stale = self.hosts.get(&id).is_some_and(|host| host.is_stale);
-        }
+        options.stale = self.hosts.get(&id).is_some_and(|host| host.is_stale);
         options
     }
 
     pub(super) fn unix_time_at(&self, time: Instant) -> Duration {
-        match self.startup {
-            Startup::Legacy | Startup::Recover => time.since(Instant::ZERO),
-            Startup::Server { .. } => SERVER_EPOCH + time.since(Instant::ZERO),
-        }
+        SERVER_EPOCH + time.since(Instant::ZERO)
     }
 
     /// Returns the nodes that a node with an empty disk asks for the layout.
     fn contacts(&self) -> Vec<NodeId> {
-        let limit = if self.is_server() {
-            CONTACTS_MAX
-        } else {
-            usize::MAX
-        };
-        self.hosts.keys().copied().take(limit).collect()
+        self.hosts.keys().copied().take(CONTACTS_MAX).collect()
     }
 
     /// Returns the dataset that the nodes share. Servers without one run exactly as real ones do.
     pub(super) fn shared_rows(&self) -> Option<&Arc<Keyspace>> {
-        (!self.is_server() || !self.keyspace.is_empty()).then_some(&self.keyspace)
-    }
-
-    /// Returns the settings that a node uses if its disk holds none.
-    const fn recovery_settings(&self) -> Settings {
-        match self.startup {
-            Startup::Legacy | Startup::Recover => self.settings,
-            Startup::Server { .. } => SERVER_SETTINGS,
-        }
+        (!self.keyspace.is_empty()).then_some(&self.keyspace)
     }
 
     fn resources(&self, disk: NodeDisk) -> NodeResources<NodeDisk> {

@@ -1,8 +1,8 @@
 //! A cluster that inherits the records and clients of an earlier one.
 //!
 //! Inherited records and causal contexts contain the earlier cluster's dots. If a node assigned one
-//! of them again, an old context would supersede a write that its client never read. The nodes of a
-//! successor therefore start as a server's do, with random actors.
+//! of them again, an old context would supersede a write that its client never read. Random actors
+//! rule that out.
 
 use ringlab_core::store::Parameter;
 use ringlab_core::store::client::Client;
@@ -18,8 +18,7 @@ impl Cluster {
         later: &[(Parameter, u64)],
         seed: u64,
     ) -> Self {
-        let startup = self.startup.with_random_actors();
-        Self::running(origin, later, self.now, seed, startup)
+        Self::running(origin, later, self.now, seed)
     }
 
     /// Returns the clients, indexed by user.

@@ -10,7 +10,7 @@ use ringlab_core::store::storage::LsmSettings;
 use ringlab_core::time::Instant;
 
 pub use super::interceptor::Interceptor;
-use super::{Cluster, InitialState, ScheduledEvent, Startup, WorldOptions};
+use super::{Cluster, InitialState, ScheduledEvent, WorldOptions};
 
 #[doc(hidden)]
 impl Cluster {
@@ -30,15 +30,7 @@ impl Cluster {
         Self {
             keeps_removed_nodes: true,
             clients: vec![Client::default(); users],
-            ..Self::build(
-                origin,
-                world,
-                Instant::ZERO,
-                seed,
-                store,
-                1,
-                Startup::latest(),
-            )
+            ..Self::build(origin, world, Instant::ZERO, seed, store, 1)
         }
     }
 

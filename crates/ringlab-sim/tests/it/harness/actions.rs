@@ -1,8 +1,11 @@
 //! The operator commands and faults that tests apply to a cluster.
 
+use std::time::Duration;
+
 use ringlab_core::ring::{NodeId, NodeSpec};
+use ringlab_core::store::Level;
 use ringlab_core::store::model::settings::{AntiEntropy, Setting};
-use ringlab_core::store::node::StartError;
+use ringlab_core::store::node::{Identity, StartError, StartOptions};
 use ringlab_core::store::protocol::layout::MembershipChange;
 use ringlab_core::store::protocol::message::TimerId;
 use ringlab_sim::world::disk::{MILLION, SimulatedDisk};
@@ -92,9 +95,14 @@ impl TestCluster {
         }
     }
 
-    /// Restarts a crashed node with `Node::open`, which has no entropy and asks no peer.
-    pub(crate) fn restart_without_safeguards(&mut self, node: NodeId) {
-        self.drive(|cluster| cluster.restart(node)).unwrap();
+    /// Restarts a crashed node with the same entropy every time.
+    pub(crate) fn restart_without_entropy(&mut self, node: NodeId) {
+        let identity = Identity::read(&*self.disk(node)).unwrap().unwrap();
+        let mut options = StartOptions::new(node, identity.cluster.unwrap(), Duration::ZERO, 0);
+        // At later levels, its peers would notice an older copy.
+        options.level = Level::V1;
+        self.drive(|cluster| cluster.recover_with(&options))
+            .unwrap();
     }
 
     pub(crate) fn recover(&mut self, node: NodeId) -> Result<(), StartError> {

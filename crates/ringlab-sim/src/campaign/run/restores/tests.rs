@@ -47,7 +47,7 @@ const fn set(values: &'static [(Setting, u64)]) -> TrialAction {
 fn check(victim: u32, gossips: bool, steps: &[(u64, TrialAction)]) {
     let mut trial = Trial::from_seed(0);
     trial.zones = 0;
-    trial.startup = Startup::Server {
+    trial.startup = Startup {
         old_releases: Default::default(),
     };
     let setup = &mut trial.setup;

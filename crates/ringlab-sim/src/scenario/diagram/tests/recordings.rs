@@ -16,7 +16,7 @@ use ringlab_core::store::protocol::layout::MembershipChange;
 use ringlab_core::store::protocol::message::{Command, Event, Outcome, RequestId};
 
 use super::Diagram;
-use crate::world::cluster::{Cluster, InitialState, Observation, Startup};
+use crate::world::cluster::{Cluster, InitialState, Observation};
 use crate::world::origin::START_TIME;
 
 /// A diagram's name in the document and the function that records it.
@@ -57,7 +57,7 @@ impl Recorder {
             cells: Vec::new(),
             coordinators: Vec::new(),
         };
-        let mut cluster = Cluster::running(origin, &[], START_TIME, SEED, Startup::latest());
+        let mut cluster = Cluster::running(origin, &[], START_TIME, SEED);
         cluster.run(DRAIN_TIME);
         cluster.record_observations();
         Self {

@@ -14,7 +14,7 @@ use ringlab_core::store::protocol::Answer;
 use ringlab_core::time::Instant;
 
 use super::*;
-use crate::world::cluster::{InitialState, WorldOptions};
+use crate::world::cluster::InitialState;
 
 #[test]
 fn wire_size_includes_value() {
@@ -64,7 +64,7 @@ fn request_times_out_when_coordinator_crashes() {
         cells: Vec::new(),
         coordinators: vec![NodeId(0)],
     };
-    let mut cluster = Cluster::new(origin, WorldOptions::DATA_CENTRE, Instant::ZERO, 1);
+    let mut cluster = Cluster::running(origin, &[], Instant::ZERO, 1);
     let key = Key::new(b"key").unwrap();
     cluster.submit(0, 1, ClientRequest::Get(key.clone()));
     cluster.crash(NodeId(0));
@@ -80,7 +80,7 @@ fn request_times_out_when_coordinator_crashes() {
             ..
         }]
     ));
-    cluster.restart(NodeId(0)).unwrap();
+    cluster.recover(NodeId(0)).unwrap();
     cluster.submit(0, 2, ClientRequest::Get(key));
     cluster.run(DEFAULT_TIMEOUT * 2);
     let replies = cluster.take_replies();
