@@ -27,7 +27,6 @@ mod status;
 #[cfg(test)]
 pub(crate) mod testing;
 mod tombstone_gc;
-mod v1;
 
 use crate::ring::NodeId;
 use crate::sorted::SortedMap;
@@ -43,7 +42,7 @@ use crate::store::model::settings::Epoch;
 use crate::store::protocol::layout::Layout;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Effect, Input, Message, NodeState, Random, Refusal, TimerId};
-use crate::store::recovery::Recovery;
+use crate::store::recovery::{Recovery, Run};
 use crate::store::replica::Replica;
 use crate::store::storage::disk::{Disk, MemoryDisk};
 use crate::store::tombstone_gc::Collector;
@@ -58,7 +57,6 @@ use self::repair::Repair;
 pub use self::repair::RepairStatus;
 pub use self::space::DiskUsage;
 pub use self::startup::{NodeResources, OpenError};
-pub use self::v1::constructors::format;
 #[doc(hidden)]
 pub use crate::store::coordinator::direct::DirectRead;
 pub use crate::store::membership::ownership::held_ranges;
@@ -119,8 +117,7 @@ pub struct Node<D = MemoryDisk> {
     tombstone_gc: Collector,
     recovery: Recovery,
     repair: Repair,
-    /// Present if the node was started by [`Node::create`] or [`Node::recover`].
-    options: Option<StartOptions>,
+    options: StartOptions,
     /// When [`Input::Start`] was handled.
     started_at: Instant,
     /// The last arguments of [`Node::set_wall_clock`].
@@ -135,7 +132,7 @@ pub struct Node<D = MemoryDisk> {
 
 impl<D: Disk> Node<D> {
     fn new(
-        id: NodeId,
+        options: &StartOptions,
         adopted: VersionedConfig,
         membership: MembershipState,
         mut replica: Replica<D>,
@@ -144,11 +141,17 @@ impl<D: Disk> Node<D> {
         replica.configure(config.settings());
         let mut gossip = Gossip::default();
         gossip.set_epoch(epoch);
+        let mut recovery = Recovery::default();
+        recovery.set_run(Run {
+            id: options.entropy,
+            peers: options.peers.clone(),
+            is_stale: options.stale,
+        });
         Self {
-            id,
+            id: options.node,
             config,
             epoch,
-            level: Level::V1,
+            level: options.level,
             peer_levels: SortedMap::new(),
             pending_command: None,
             membership,
@@ -159,9 +162,9 @@ impl<D: Disk> Node<D> {
             anti_entropy: AntiEntropyState::default(),
             shared_ranges: SharedRanges::default(),
             tombstone_gc: Collector::default(),
-            recovery: Recovery::default(),
+            recovery,
             repair: Repair::default(),
-            options: None,
+            options: options.clone(),
             started_at: Instant::ZERO,
             wall_clock: None,
             peer_clocks: SortedMap::new(),
@@ -219,10 +222,7 @@ impl<D: Disk> Node<D> {
         out: &mut Vec<Effect>,
     ) {
         let out = &mut Outbox::new(self.id, now, rng, out);
-        out.traces_requests = self
-            .options
-            .as_ref()
-            .is_none_or(|options| options.traces_requests);
+        out.traces_requests = self.options.traces_requests;
         self.handle_input(input, out);
     }
 
@@ -377,10 +377,8 @@ impl<D: Disk> Node<D> {
             TimerId::Step => {
                 // Repeating the request does not help if a node has left for good, or has been
                 // restored and has forgotten the change.
-                if !self.replica.is_legacy() {
-                    self.with_membership(|membership, cx| membership.skip_departed(cx, out));
-                    self.membership.remind_followers(out);
-                }
+                self.with_membership(|membership, cx| membership.skip_departed(cx, out));
+                self.membership.remind_followers(out);
                 self.membership.handle_step_timeout(out);
             }
             TimerId::Batch(target) => {
@@ -403,9 +401,7 @@ impl<D: Disk> Node<D> {
                 let ready = self.with_membership(|membership, cx| membership.poll_peers(cx, out));
                 self.resume_settings_request(ready, out);
             }
-            TimerId::Announcement => self
-                .membership
-                .handle_announcement_timeout(&mut self.replica, out),
+            TimerId::Announcement => self.membership.handle_announcement_timeout(out),
             TimerId::Admin => self.handle_command_timeout(out),
             TimerId::Disk => self.run_background_work(out),
             TimerId::Resync => {
@@ -504,21 +500,17 @@ impl<D: Disk> Node<D> {
                 self.with_recovery(out, |recovery, cx, out| {
                     recovery.confirm_source(from, &message, cx, out)
                 });
-                if !self.replica.is_legacy() {
-                    self.with_membership(|membership, cx| {
-                        membership.handle_forgotten_change(from, &message, cx, out)
-                    });
-                }
+                self.with_membership(|membership, cx| {
+                    membership.handle_forgotten_change(from, &message, cx, out)
+                });
                 let ready = self.with_membership(|membership, cx| {
                     membership.handle_message(from, message, cx, out)
                 });
-                if !self.replica.is_legacy() {
-                    // The message may have revealed that this node is the leader of a change, or
-                    // that the change which it is taking over has ended. No other node would finish
-                    // either.
-                    self.membership.resume_forgotten_lead(out);
-                    self.with_membership(|membership, cx| membership.finish_ended_change(cx, out));
-                }
+                // The message may have revealed that this node is the leader of a change, or
+                // that the change which it is taking over has ended. No other node would finish
+                // either.
+                self.membership.resume_forgotten_lead(out);
+                self.with_membership(|membership, cx| membership.finish_ended_change(cx, out));
                 // If the message has committed the removal of dead nodes, their last copies are now
                 // gone.
                 self.with_recovery(out, |recovery, cx, out| recovery.report_lost_nodes(cx, out));

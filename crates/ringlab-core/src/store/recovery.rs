@@ -100,8 +100,8 @@ pub(crate) struct Context<'a, D> {
     pub(crate) replica: &'a mut Replica<D>,
     pub(crate) membership: &'a mut MembershipState,
     pub(crate) levels: PeerLevels<'a>,
-    /// The time since the Unix epoch, if the driver supplied it at startup.
-    pub(crate) unix_time: Option<Duration>,
+    /// The time since the Unix epoch.
+    pub(crate) unix_time: Duration,
     /// The time by which values expire, in milliseconds since the Unix epoch.
     pub(crate) expiry_clock: u64,
 }

@@ -85,8 +85,6 @@ pub(crate) struct Replica<D> {
     /// keep their actors when the node's own actor changes.
     counter: u64,
     sibling_bytes_max: u64,
-    /// Whether a record that several peers send is stored only once, to save disk space.
-    skips_duplicates: bool,
     dedup: WriteDedup,
     /// Messages to send after the next successful sync.
     pending_replies: VecDeque<(NodeId, Message)>,
@@ -116,7 +114,7 @@ pub(crate) struct Replica<D> {
     /// Tokens of malformed records to erase once the corruption is journaled.
     to_erase: SortedSet<Token>,
     work_scheduled: bool,
-    upkeep: Option<Upkeep>,
+    upkeep: Upkeep,
 }
 
 impl<D: Disk> Replica<D> {
@@ -139,7 +137,6 @@ impl<D: Disk> Replica<D> {
             actor_salt: 0,
             counter: 0,
             sibling_bytes_max: u64::MAX,
-            skips_duplicates: false,
             dedup: WriteDedup::default(),
             pending_replies: VecDeque::new(),
             unsynced: BTreeSet::new(),
@@ -158,7 +155,7 @@ impl<D: Disk> Replica<D> {
             salvage_paused: false,
             to_erase: SortedSet::new(),
             work_scheduled: false,
-            upkeep: None,
+            upkeep: Upkeep::default(),
         }
     }
 
@@ -501,13 +498,8 @@ impl<D: Disk> Replica<D> {
         is_complete
     }
 
-    /// Makes the replica store a record only once when several peers send it. It would otherwise
-    /// need room for all the copies.
-    pub(crate) const fn skip_duplicates(&mut self, is_on: bool) {
-        self.skips_duplicates = is_on;
-    }
-
-    /// Returns whether `siblings` would leave the stored record of `key` as it is.
+    /// Returns whether `siblings` would leave the stored record of `key` as it is. Without this check,
+    /// a record that several peers send would need room for all the copies.
     fn is_duplicate(&self, key: &Key, siblings: &Siblings) -> bool {
         let is_unchanged = || {
             let stored = self.storage.engine().get(key).ok().flatten();
@@ -518,7 +510,7 @@ impl<D: Disk> Replica<D> {
             })
         };
         // A record in a table that awaits its salvage may be dropped with its block.
-        self.skips_duplicates && !self.has_files_to_salvage() && is_unchanged()
+        !self.has_files_to_salvage() && is_unchanged()
     }
 
     /// Merges the records that there is space for, and returns whether that was all of them.
@@ -696,12 +688,10 @@ impl<D: Disk> Replica<D> {
     /// Gives up all data, after the cluster has gone on without this node. The members may never have
     /// received some of it, so the files are kept for an operator.
     pub(crate) fn release_all(&mut self, version: u64, out: &mut Outbox<'_>) {
-        if !self.is_legacy() {
-            let set_aside = self.storage.set_records_aside();
-            if self.ok_or_queue_error(set_aside).is_none() {
-                // The next start tries again.
-                return;
-            }
+        let set_aside = self.storage.set_records_aside();
+        if self.ok_or_queue_error(set_aside).is_none() {
+            // The next start tries again.
+            return;
         }
         self.release(&RangeSet::default().complement(), version, None, out);
     }

@@ -15,7 +15,7 @@ use crate::ring::{NodeSpec, Replication, Ring, Spread, Weight};
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::settings::{EXCHANGE_INTERVAL, Merge, Settings};
 use crate::store::model::version::{Actor, Dot, Siblings, VersionVector};
-use crate::store::node::{Node, held_ranges};
+use crate::store::node::{Node, held_ranges, testing};
 use crate::store::protocol::layout::Placement;
 use crate::store::protocol::merkle::FAN_OUT;
 use crate::store::protocol::message::{
@@ -109,6 +109,8 @@ struct NodePair {
     messages: u64,
 }
 
+/// The disk timer repeats at this interval for as long as the clock stands still.
+const UPKEEP_INTERVAL: std::time::Duration = std::time::Duration::from_secs(1);
 const START_EXCHANGE: Input = Input::Timer(TimerId::AntiEntropy);
 
 impl NodePair {
@@ -119,7 +121,10 @@ impl NodePair {
             id += 1;
             let settings = settings(2, Spread::Any);
             let layout = Layout::settled(1, ring.clone(), settings.quorum_config());
-            Node::restored(NodeId(id), settings, layout, storage)
+            let mut node: Node = testing::founder(NodeId(id), settings, layout);
+            let rows = storage.keyspace().map(|rows| (rows, storage.held()));
+            node.preload(rows, storage.records()).unwrap();
+            node
         });
         let mut pair = Self {
             nodes,
@@ -144,14 +149,12 @@ impl NodePair {
         self.handle(node, Input::Message { from, message });
     }
 
-    /// Delivers an input and all resulting messages, syncs and disk timers. No other timer fires.
+    /// Delivers an input and all resulting messages, syncs and slices of background work. No other
+    /// timer fires.
     fn handle(&mut self, node: usize, input: Input) {
         let mut inputs = std::collections::VecDeque::from([(node, input)]);
         while let Some((node, input)) = inputs.pop_front() {
-            let mut effects = Vec::new();
-            let now = Instant::ZERO;
-            self.nodes[node].handle(now, &mut || 0, input, &mut effects);
-            for effect in effects {
+            for effect in testing::step(&mut self.nodes[node], Instant::ZERO, input) {
                 match effect {
                     Effect::Send { message, .. } => {
                         self.messages += 1;
@@ -166,8 +169,10 @@ impl NodePair {
                     Effect::Sync => inputs.push_back((node, Input::Sync)),
                     Effect::SetTimer {
                         id: id @ TimerId::Disk,
-                        ..
-                    } => inputs.push_back((node, Input::Timer(id))),
+                        at,
+                    } if at < Instant::ZERO + UPKEEP_INTERVAL => {
+                        inputs.push_back((node, Input::Timer(id)))
+                    }
                     Effect::Observe(event) => self.events.push(event),
                     _ => {}
                 }
@@ -502,9 +507,8 @@ fn finds_writes_made_between_exchanges() {
     ] {
         let from = pair.nodes[node].id();
         let input = Input::Message { from, message };
-        let effects = &mut Vec::new();
         for input in [input, Input::Sync] {
-            pair.nodes[node].handle(Instant::ZERO, &mut || 0, input, effects);
+            testing::step(&mut pair.nodes[node], Instant::ZERO, input);
         }
         let (end, tally) = pair.exchange();
         assert_eq!((end, tally.differing), (ExchangeEnd::Done, differing));

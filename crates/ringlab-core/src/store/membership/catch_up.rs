@@ -155,7 +155,7 @@ impl MembershipState {
         let Some(local) = self.layout.as_ref().map(Layout::stage) else {
             // This is remembered so that a repeated old announcement cannot make a removed id a
             // member again. A node that the layout does list adopts it in `Node::rejoin_if_listed`.
-            if !cx.replica.is_legacy() && placement.ring.node(self.id).is_none() {
+            if placement.ring.node(self.id).is_none() {
                 self.excluded_version = self.excluded_version.max(Some(version));
             }
             return;
@@ -287,7 +287,7 @@ impl MembershipState {
         cx.replica.renew_actor(version);
         cx.replica
             .write_journal(&Entry::Layout(version, placement), out);
-        self.await_announcement(cx.replica, out);
+        self.await_announcement(out);
         self.update_gossip_peers(cx, out);
     }
 

@@ -35,19 +35,15 @@ pub(super) struct ForgottenChangePoll {
 
 impl MembershipState {
     /// Schedules a poll if this node may have records for a change that it has not been told of.
-    pub(crate) fn await_announcement(&self, replica: &Replica<impl Disk>, out: &mut Outbox<'_>) {
-        if !replica.is_legacy() && self.has_unannounced_records() {
+    pub(crate) fn await_announcement(&self, out: &mut Outbox<'_>) {
+        if self.has_unannounced_records() {
             out.set_timer(TimerId::Announcement, out.now + POLL_INTERVAL);
         }
     }
 
     /// Polls the members that have not denied a later stage.
-    pub(crate) fn handle_announcement_timeout(
-        &mut self,
-        replica: &mut Replica<impl Disk>,
-        out: &mut Outbox<'_>,
-    ) {
-        self.await_announcement(replica, out);
+    pub(crate) fn handle_announcement_timeout(&mut self, out: &mut Outbox<'_>) {
+        self.await_announcement(out);
         let earlier = self.forgotten_change_poll.take();
         if !self.has_unannounced_records() {
             return;

@@ -44,7 +44,7 @@ impl MembershipState {
             // Without this entry, a restart would delete the record although its write was
             // acknowledged.
             replica.write_journal(&Entry::UnownedRecords(stage.version), out);
-            self.await_announcement(replica, out);
+            self.await_announcement(out);
         }
     }
 
@@ -55,7 +55,7 @@ impl MembershipState {
         let Some(layout) = &self.layout else {
             return;
         };
-        if self.state == NodeState::Removed && !replica.is_legacy() {
+        if self.state == NodeState::Removed {
             // Whatever is left could not be set aside, and may be the last copy.
             return;
         }

@@ -68,9 +68,7 @@ impl MembershipState {
         let copies = |placement: &Placement| placement.effective_quorum().min_copies();
         let ends_redundancy =
             |change: &Arc<Change>| copies(&change.before) > 1 && copies(&change.after) == 1;
-        is_damaged
-            && !replica.is_legacy()
-            && layout.and_then(Layout::change).is_some_and(ends_redundancy)
+        is_damaged && layout.and_then(Layout::change).is_some_and(ends_redundancy)
     }
 
     /// Acknowledges `stage`. The acknowledgement of an announcement also identifies the change.
@@ -201,7 +199,7 @@ impl MembershipState {
         self.journal_step(&Entry::Announced(announced), stage, cx.replica, out);
         // Before the restore, this node may already have streamed its ranges for this change. It
         // must then decline the writes that go to the old owners only.
-        if is_member && cx.replica.damage().is_restored() && !cx.replica.is_legacy() {
+        if is_member && cx.replica.damage().is_restored() {
             self.interrupted_version = Some(change.version);
         }
         // The ranges that arrive may lack dots which this node assigned when it last owned them.

@@ -11,7 +11,7 @@ use std::fmt;
 pub struct Level(u8);
 
 impl Level {
-    /// The protocol of [`Node::handle`](crate::store::Node::handle) and of the first server.
+    /// The protocol of the first server.
     pub const V1: Self = Self(1);
     /// Adds checkpoints, values that expire, and the limit on the size of siblings.
     pub const V2: Self = Self(2);

@@ -95,10 +95,10 @@ impl<D: Disk> Node<D> {
         }
     }
 
-    /// Converts `now` to the time since the Unix epoch, if the driver supplied that at startup.
-    pub(super) fn unix_time(&self, now: Instant) -> Option<Duration> {
-        let at_start = self.options.as_ref()?.unix_time;
-        Some(at_start.saturating_add(now.since(self.started_at)))
+    /// Converts `now` to the time since the Unix epoch, going by the time that the node started with.
+    pub(super) fn unix_time(&self, now: Instant) -> Duration {
+        let running = now.since(self.started_at);
+        self.options.unix_time.saturating_add(running)
     }
 
     /// Returns the node's wall clock at `now`, going by the latest reading that it was given.
@@ -107,7 +107,7 @@ impl<D: Disk> Node<D> {
     pub fn wall_time(&self, now: Instant) -> Duration {
         match self.wall_clock {
             Some(reading) => reading.advanced_to(now),
-            None => self.unix_time(now).unwrap_or(now.since(Instant::ZERO)),
+            None => self.unix_time(now),
         }
     }
 

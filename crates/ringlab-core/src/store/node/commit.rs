@@ -27,13 +27,12 @@ impl<D: Disk> Node<D> {
         // The snapshot is taken from memory. Right after a sync, it cannot refer to records that a
         // crash would lose.
         if self.replica.take_journal_request() || self.replica.journal_needs_compaction(out.now) {
-            // A legacy node stores no settings until they are changed. Its driver passes them at
-            // each start.
+            // A wiped node stores no settings until a peer has sent them.
             let is_versioned = self.epoch > Epoch::default();
             let settings = is_versioned.then(|| Entry::Settings(self.versioned_config()));
             let mut entries = self.replica.journal_entries(out.now);
             entries.extend(self.membership.journal_entries(settings));
-            entries.extend(self.heartbeat(out.now));
+            entries.push(self.heartbeat(out.now));
             entries.extend(self.recovery.journal_entries());
             self.replica.compact_journal(&entries, out.now);
         }

@@ -38,12 +38,10 @@ impl<D: Disk> Node<D> {
 
     /// Returns the heartbeat to journal. It is backdated by any downtime that has not been applied,
     /// which thus survives another restart.
-    pub(super) fn heartbeat(&self, now: Instant) -> Option<Entry> {
+    pub(super) fn heartbeat(&self, now: Instant) -> Entry {
         let pending = self.downtime.as_ref().map(|downtime| downtime.duration);
-        let time = self.unix_time(now)?;
-        Some(Entry::Heartbeat(
-            time.saturating_sub(pending.unwrap_or_default()),
-        ))
+        let time = self.unix_time(now);
+        Entry::Heartbeat(time.saturating_sub(pending.unwrap_or_default()))
     }
 
     /// Ages the hints if this node was removed, and otherwise polls the unconfirmed peers.

@@ -11,26 +11,6 @@ use super::Node;
 impl<D: Disk> Node<D> {
     /// Returns a peer's health according to the local failure detector. Health never affects
     /// ownership.
-    ///
-    /// ```
-    /// # use ringlab_core as ringlab;
-    /// use ringlab::store::model::health::{Health, GossipUpdate, Status};
-    /// use ringlab::store::protocol::message::{Input, Message, Probe};
-    /// # use ringlab::{HashRing, store::protocol::layout::Layout, store::node::Node, ring::NodeId, store::model::settings::Settings, store::storage::Storage, time::Instant};
-    /// # let ring = HashRing::builder().nodes(["amber", "birch", "cedar"]).build()?.ring().clone();
-    /// # let settings = Settings { gossips: true, ..Settings::DEFAULT };
-    /// # let layout = Layout::settled(1, ring.into(), settings.quorum_config());
-    /// # let from = NodeId(1);
-    /// # let probe = Probe::Ask { asker: NodeId(1), number: 1 };
-    /// let mut node = Node::restored(NodeId(0), settings, layout, Storage::default());
-    /// let rumours = vec![GossipUpdate { node: NodeId(2), status: Status::default().with_health(Health::Suspect) }];
-    /// let message = Message::Gossip { probe, version: 1, waits: false, epoch: node.epoch(), rumours };
-    /// for input in [Input::Start, Input::Message { from, message }] {
-    ///     node.handle(Instant::ZERO, &mut || 0, input, &mut Vec::new());
-    /// }
-    /// assert_eq!(node.health(NodeId(2)), Health::Suspect);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
     #[must_use]
     pub fn health(&self, node: NodeId) -> Health {
         self.gossip.health(node)

@@ -20,7 +20,7 @@ use crate::ring::hash::token;
 use crate::store::membership::ownership::allowed_ranges;
 use crate::store::model::version::ClusterId;
 use crate::store::replica::journal::Journal;
-use crate::store::storage::disk::{Disk, DiskError, Operation, ignore_full, replace_file};
+use crate::store::storage::disk::{Disk, DiskError, ignore_full, replace_file};
 use crate::store::storage::{Lsm, LsmError, RangeSet, StorageEngine, is_engine_file};
 
 use super::{OpenError, StartError};
@@ -30,8 +30,6 @@ use super::{OpenError, StartError};
 /// version 4 made the manifest identify its files and gave this one a checksum, version 5 added
 /// fencing tokens to records, and version 6 marks the versions that raised a fence.
 pub(super) const FORMAT_VERSION: u32 = 6;
-/// The version of a disk that was never started with [`StartOptions`](super::StartOptions).
-const FORMAT_WITHOUT_CLUSTER: u32 = 2;
 const FILE: &str = "identity";
 const CHECKSUM_FIELD: &str = "checksum ";
 
@@ -41,7 +39,7 @@ const CHECKSUM_FIELD: &str = "checksum ";
 pub struct Identity {
     /// The node that the disk belongs to.
     pub node: NodeId,
-    /// Its cluster, or `None` if it was never started with [`StartOptions`](super::StartOptions).
+    /// Its cluster, or `None` on a disk of format 2 that does not record it.
     pub cluster: Option<ClusterId>,
 }
 
@@ -87,13 +85,6 @@ impl Identity {
         }
     }
 
-    pub(super) const fn without_cluster(node: NodeId) -> Self {
-        Self {
-            node,
-            cluster: None,
-        }
-    }
-
     /// Fails if `found` contradicts this identity.
     pub(super) fn check(self, found: Self) -> Result<(), StartError> {
         if let (Some(expected), Some(found)) = (self.cluster, found.cluster)
@@ -112,8 +103,7 @@ impl Identity {
     pub(super) fn claim<D: Disk>(self, mut disk: D) -> Result<D, StartError> {
         if let Some(found) = Self::read(&disk)? {
             self.check(found)?;
-            // A legacy node leaves the file alone, because writing it would erase the cluster's id.
-            if self.cluster.is_none() || self.has_format(&disk, FORMAT_VERSION)? {
+            if self.has_format(&disk, FORMAT_VERSION)? {
                 return Ok(disk);
             }
         } else {
@@ -121,12 +111,8 @@ impl Identity {
             // delete them.
             disk = check_contents(self.node, disk)?;
         }
-        let written = self.write(&mut disk);
-        match self.cluster {
-            // The node runs on the disk's old format, until a later start finds space.
-            Some(_) => ignore_full(written)?,
-            None => written?,
-        }
+        // On a full disk, the node runs on the old format until a later start finds space.
+        ignore_full(self.write(&mut disk))?;
         Ok(disk)
     }
 
@@ -147,10 +133,7 @@ impl Identity {
     }
 
     pub(super) fn write(self, disk: &mut impl Disk) -> Result<(), DiskError> {
-        let text = match self.cluster {
-            Some(_) => with_checksum(&self.encode(FORMAT_VERSION)),
-            None => self.encode(FORMAT_WITHOUT_CLUSTER),
-        };
+        let text = with_checksum(&self.encode(FORMAT_VERSION));
         replace_file(disk, FILE, text.as_bytes())
     }
 
@@ -214,17 +197,4 @@ fn is_empty_in(engine: &Lsm<impl Disk>, ranges: &RangeSet) -> Result<bool, OpenE
         }
     }
     Ok(is_empty)
-}
-
-/// Reports a refusal through [`OpenError`], which is exhaustive and has no variant for it.
-pub(super) fn to_open_error(error: StartError) -> OpenError {
-    if let StartError::Open(error) = error {
-        return error;
-    }
-    let refusal = DiskError::Failed {
-        operation: Operation::Name,
-        name: FILE.into(),
-        reason: error.to_string(),
-    };
-    OpenError::Journal(refusal.into())
 }

@@ -72,8 +72,8 @@ impl<D: Disk> Node<D> {
     }
 
     /// Returns what recoveries and removals may have lost, until an operator
-    /// [accepts it](crate::store::AdminCommand::AcceptDataLoss). Only a node that was started by
-    /// [`Node::create`] or [`Node::recover`] notices a loss, and only nodes above level 2 tell each other.
+    /// [accepts it](crate::store::AdminCommand::AcceptDataLoss). Only nodes above level 2
+    /// tell each other.
     #[must_use]
     pub const fn possible_loss(&self) -> Option<&PossibleLoss> {
         self.recovery.possible_loss()

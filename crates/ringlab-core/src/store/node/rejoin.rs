@@ -49,9 +49,9 @@ impl<D: Disk> Node<D> {
     }
 
     fn rejoin_peers(&self) -> &[NodeId] {
-        match (&self.options, self.membership.layout()) {
-            (Some(options), None) => &options.peers,
-            _ => &[],
+        match self.membership.layout() {
+            None => &self.options.peers,
+            Some(_) => &[],
         }
     }
 }

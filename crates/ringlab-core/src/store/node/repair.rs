@@ -95,10 +95,10 @@ impl<D: Disk> Node<D> {
         // count as complete before its scrub has ended.
         let completed_through = match self.recovery.scrub() {
             Some(scrub) => scrub.completed_through,
-            None => repair.completed_through.and_then(|at| self.unix_time(at)),
+            None => repair.completed_through.map(|at| self.unix_time(at)),
         };
         RepairStatus {
-            requested_at: repair.requested_at.and_then(|at| self.unix_time(at)),
+            requested_at: repair.requested_at.map(|at| self.unix_time(at)),
             completed_through,
             peers: repair.peers.len(),
             remaining: remaining.map(|(&peer, _)| peer).collect(),

@@ -185,10 +185,8 @@ impl<D: Disk> Node<D> {
     /// Makes the next dot's counter a timestamp under last-writer-wins, which ranks concurrent
     /// versions by their counters. Otherwise the busier node's write would win, however old.
     pub(super) fn timestamp_next_dot(&mut self, merge: Merge, now: Instant) {
-        if merge == Merge::LastWriterWins
-            && let Some(time) = self.unix_time(now)
-        {
-            self.replica.advance_counter(micros(time));
+        if merge == Merge::LastWriterWins {
+            self.replica.advance_counter(micros(self.unix_time(now)));
         }
     }
 
@@ -269,7 +267,7 @@ impl<D: Disk> Node<D> {
         if intended.is_some() {
             return self.replica.can_read();
         }
-        let is_sender_ahead = !self.replica.is_legacy() && stage > layout.stage();
+        let is_sender_ahead = stage > layout.stage();
         let has_missed_change = is_sender_ahead && !layout.serves(self.id, key.token());
         !has_missed_change && self.recovery.may_read(key.token(), &self.replica)
     }

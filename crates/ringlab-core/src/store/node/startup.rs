@@ -6,7 +6,6 @@ use crate::keyspace::Keyspace;
 use crate::ring::NodeId;
 use crate::store::membership::MembershipState;
 use crate::store::membership::ownership::{allowed_ranges, owned_ranges};
-use crate::store::membership::recovery::schedule_resync;
 use crate::store::model::config::VersionedConfig;
 use crate::store::model::pair::Key;
 use crate::store::model::settings::{Epoch, SettingError, VersionedSettings};
@@ -14,7 +13,7 @@ use crate::store::model::version::{Actor, Siblings};
 use crate::store::protocol::layout::{ChangeError, Layout};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Effect, Event, Random, TimerId};
-use crate::store::recovery::{LossRecord, Run};
+use crate::store::recovery::LossRecord;
 use crate::store::replica::journal::{
     CheckpointEntry, Entry, Journal, JournalError, RecoveredState,
 };
@@ -29,7 +28,7 @@ use crate::store::storage::{
 use crate::store::tombstone_gc::Collector;
 use crate::time::Instant;
 
-use super::identity::{Identity, check_unused};
+use super::identity::check_unused;
 use super::{Node, StartError, StartOptions};
 
 /// The epoch of stored founding settings. It outranks the settings passed to a later start, and
@@ -89,10 +88,11 @@ impl<D: Disk> NodeResources<D> {
     }
 }
 
-pub(super) fn format_with(
+/// Writes the first snapshot of a founding member's journal.
+fn format(
     disk: &mut impl Disk,
     layout: &Layout,
-    settings: Option<VersionedConfig>,
+    settings: VersionedConfig,
 ) -> Result<(), StartError> {
     check_unused(disk)?;
     // A snapshot from an earlier call may be replaced, so that an interrupted creation can be
@@ -101,8 +101,7 @@ pub(super) fn format_with(
         return Err(StartError::AlreadyUsed(name.into()));
     }
     let layout = Entry::Layout(layout.stage().version, layout.placement().clone());
-    let mut entries = vec![Entry::Generation(0), layout];
-    entries.extend(settings.map(Entry::Settings));
+    let entries = [Entry::Generation(0), layout, Entry::Settings(settings)];
     Ok(Journal::format(disk, &entries).map_err(OpenError::from)?)
 }
 
@@ -122,22 +121,12 @@ impl<D: Disk> Node<D> {
     ) -> Result<Self, StartError> {
         let mut settings = options.configure(settings.into())?;
         settings.epoch = settings.epoch.max(FOUNDING_EPOCH);
-        format_with(&mut resources.disk, &layout, Some(settings))?;
-        let mut node = Self::found(
-            options.identity(),
-            options.entropy,
-            settings,
-            layout,
-            resources,
-        )?;
-        node.replica.randomize_actors(options.entropy);
-        node.replica.start_upkeep();
-        node.set_options(options);
-        Ok(node)
+        format(&mut resources.disk, &layout, settings)?;
+        Ok(Self::found(options, settings, layout, resources)?)
     }
 
-    /// Recovers a node like [`Node::open`], with the safeguards that need [`StartOptions`]. Use this
-    /// for real disks.
+    /// Recovers a node from its disk. An empty disk yields a node that is waiting to join. Settings
+    /// found in the journal replace `settings` if their epoch is later.
     ///
     /// - A disk from another cluster is refused.
     /// - An older copy of the disk does not reuse dots.
@@ -151,8 +140,9 @@ impl<D: Disk> Node<D> {
     ///
     /// # Errors
     ///
-    /// Returns any error from [`StartOptions::check`], [`StartError::OlderManifest`], or an error from
-    /// [`Node::open`] as [`StartError::Open`].
+    /// Returns any error from [`StartOptions::check`], or [`StartError::OlderManifest`]. Returns
+    /// [`StartError::Open`] if the disk fails, the journal is corrupt or the settings are invalid.
+    /// Corrupt records are resynced from other replicas instead.
     pub fn recover(
         options: &StartOptions,
         settings: impl Into<VersionedSettings>,
@@ -169,44 +159,40 @@ impl<D: Disk> Node<D> {
         {
             return Err(StartError::OlderManifest { missing, later });
         }
-        Ok(Self::replay(
-            options.node,
-            settings,
-            resources,
-            Some(options),
-            watermarks,
-        )?)
+        Ok(Self::replay(options, settings, resources, watermarks)?)
     }
 
     /// Creates a founding member on a freshly formatted disk.
-    pub(super) fn found(
-        identity: Identity,
-        entropy: u64,
+    fn found(
+        options: &StartOptions,
         settings: VersionedConfig,
         layout: Layout,
         resources: NodeResources<D>,
     ) -> Result<Self, OpenError> {
-        let id = identity.node;
+        let id = options.node;
         let mut disk = resources.disk;
-        identity.write(&mut disk).map_err(JournalError::from)?;
+        options
+            .identity()
+            .write(&mut disk)
+            .map_err(JournalError::from)?;
         let journal = Journal::create(&mut disk)?;
         let store = lsm_settings(resources.store, settings.config.settings());
-        // Only a legacy node has no cluster id.
-        let safeguards = identity.cluster.map(|_| Safeguards {
+        let safeguards = Safeguards {
             watermark: None,
             may_upgrade: true,
-            entropy,
-        });
-        let engine = Lsm::recover(disk, store, safeguards, |_, _| Ok(()))?;
+            entropy: options.entropy,
+        };
+        let engine = Lsm::recover(disk, store, Some(safeguards), |_, _| Ok(()))?;
         let version = layout.stage().version;
         let storage = Storage::new(engine)?;
         let actor = Actor {
             node: id,
             since: actor_epoch(0, version),
         };
-        let replica = Replica::new(actor, 0, storage, journal, RangeSet::default());
+        let mut replica = Replica::new(actor, 0, storage, journal, RangeSet::default());
+        replica.randomize_actors(options.entropy);
         let membership = MembershipState::bootstrap(id, layout);
-        Ok(Self::new(id, settings, membership, replica))
+        Ok(Self::new(options, settings, membership, replica))
     }
 
     /// Stores and syncs initial data without replicating it: ranges of the preloaded dataset and
@@ -244,40 +230,33 @@ impl<D: Disk> Node<D> {
         self.finish_input(out);
     }
 
-    /// Recovers a node from a disk that is known to belong to it. A legacy node has no `options`.
+    /// Recovers a node from a disk that is known to belong to it.
     ///
     /// The journal is opened first, because it has the engine's settings and must record whatever
     /// the engine finds corrupt. The layout then decides which of the engine's records stay.
-    pub(super) fn replay(
-        id: NodeId,
+    fn replay(
+        options: &StartOptions,
         settings: VersionedConfig,
         resources: NodeResources<D>,
-        options: Option<&StartOptions>,
         watermarks: Option<Watermarks>,
     ) -> Result<Self, OpenError> {
-        let mut disk = resources.disk;
+        let (id, mut disk) = (options.node, resources.disk);
         let mut warnings = Vec::new();
-        let mut safeguards = None;
-        if let Some(options) = options {
-            // A missing file is normal for a new or upgraded disk. Only a corrupt one gets a
-            // warning.
-            if watermarks.is_none() {
-                let damage = Watermarks::describe_damage(&disk).map_err(JournalError::from)?;
-                warnings.extend(damage.map(|damage| format!("{damage}; it is written again")));
-            }
-            let may_upgrade = options.identity().allows_file_ids(&disk);
-            safeguards = Some(Safeguards {
-                watermark: watermarks.map(|marks| marks.wal),
-                may_upgrade: may_upgrade.map_err(JournalError::from)?,
-                entropy: options.entropy,
-            });
-            // Recovery writes a snapshot and a table, for which a full disk may otherwise have no
-            // room.
-            ballast::release_if_needed(&mut disk, &resources.store);
+        // A missing file is normal for a new or upgraded disk. Only a corrupt one gets a warning.
+        if watermarks.is_none() {
+            let damage = Watermarks::describe_damage(&disk).map_err(JournalError::from)?;
+            warnings.extend(damage.map(|damage| format!("{damage}; it is written again")));
         }
+        let may_upgrade = options.identity().allows_file_ids(&disk);
+        let safeguards = Safeguards {
+            watermark: watermarks.map(|marks| marks.wal),
+            may_upgrade: may_upgrade.map_err(JournalError::from)?,
+            entropy: options.entropy,
+        };
+        // Recovery writes a snapshot and a table, for which a full disk may otherwise have no room.
+        ballast::release_if_needed(&mut disk, &resources.store);
 
-        let is_legacy = options.is_none();
-        let (mut journal, mut recovered) = open_journal(&mut disk, is_legacy, watermarks)?;
+        let (mut journal, mut recovered) = open_journal(&mut disk, watermarks)?;
         let settings = latest_settings(settings, recovered.settings.take());
         settings.config.settings().check()?;
         let store = lsm_settings(resources.store, settings.config.settings());
@@ -301,9 +280,6 @@ impl<D: Disk> Node<D> {
             recovered.corrupt_ranges = recovered.corrupt_ranges.union(&corrupt);
             journal.write(&Entry::Corrupt(corrupt));
             journal.sync(disk)?;
-            let Some(safeguards) = safeguards else {
-                return Ok(());
-            };
             // Recovery is about to remove the damage, and the entry will be its only trace. The
             // watermarks reveal it if the entry is lost too.
             let marks = Watermarks {
@@ -314,24 +290,22 @@ impl<D: Disk> Node<D> {
             marks.write(disk)
         };
         // An older copy lacks writes that this node has acknowledged, and they could be anywhere.
-        if options.is_some_and(|options| options.stale) {
+        if options.stale {
             let everything = RangeSet::default().complement();
             // Whether it has missed a deletion is for its witnesses to say.
             record_damage(everything, Values::Kept, &mut disk).map_err(JournalError::from)?;
         }
-        let engine = Lsm::recover(disk, store, safeguards, |corrupt, disk| {
+        let engine = Lsm::recover(disk, store, Some(safeguards), |corrupt, disk| {
             loss = describe_loss(corrupt, disk);
             let ranges = corrupt.iter().map(|corruption| corruption.range);
             record_damage(ranges.collect(), Values::MayBeDeleted, disk)
         })?;
-        let mut storage = count_records(engine, !is_legacy, is_intact, record_damage)?;
-        if !is_legacy {
-            storage.engine_mut().write_missing_key_files();
-        }
+        let mut storage = count_records(engine, is_intact, record_damage)?;
+        storage.engine_mut().write_missing_key_files();
 
         let layout = recovered.layout()?;
         let postponed = match &layout {
-            Some(layout) => release_unowned(&mut storage, id, layout, &recovered, is_legacy)?,
+            Some(layout) => release_unowned(&mut storage, id, layout, &recovered)?,
             None => RangeSet::default(),
         };
         if let Some(keyspace) = &resources.keyspace {
@@ -353,42 +327,27 @@ impl<D: Disk> Node<D> {
             recovered.corrupt_ranges,
         );
         // This must precede restoring the hints, each of which gets a new actor.
-        replica.randomize_actors(options.map_or(0, |options| options.entropy));
+        replica.randomize_actors(options.entropy);
         replica.hints_mut().restore(recovered.hints);
         replica.postpone_deletion(&postponed);
-        let mut node = Self::new(id, settings, membership, replica);
+        let mut node = Self::new(options, settings, membership, replica);
         node.recovery.restore_checkpoints(recovered.checkpoints);
-        if let Some(options) = options {
-            node.replica.start_upkeep();
-            node.replica.set_alone(node.membership.is_alone());
-            node.replica.commit_recovery();
-            let disk = node.storage().engine().disk();
-            let record = LossRecord::read(disk, options.entropy).map_err(JournalError::from)?;
-            node.recovery.restore_losses(record, loss, warnings);
-            node.measure_downtime(recovered.heartbeat, options.unix_time);
-            node.set_options(options);
-        }
+        node.replica.set_alone(node.membership.is_alone());
+        node.replica.commit_recovery();
+        let disk = node.storage().engine().disk();
+        let record = LossRecord::read(disk, options.entropy).map_err(JournalError::from)?;
+        node.recovery.restore_losses(record, loss, warnings);
+        node.measure_downtime(recovered.heartbeat, options.unix_time);
         Ok(node)
-    }
-
-    fn set_options(&mut self, options: &StartOptions) {
-        self.level = options.level;
-        self.recovery.set_run(Run {
-            id: options.entropy,
-            peers: options.peers.clone(),
-            is_stale: options.stale,
-        });
-        self.options = Some(options.clone());
     }
 
     /// Starts the background protocols and resumes work that a restart interrupted.
     pub(super) fn start(&mut self, out: &mut Outbox<'_>) {
         // Damage to the whole ring may mean an older copy. Its generation may then have been used
         // before, and its layout may be outdated.
-        if self.options.is_some() && self.replica.damage().is_total() {
+        if self.replica.damage().is_total() {
             self.replica.mark_restored(out);
         }
-        self.replica.skip_duplicates(!self.replica.is_legacy());
         out.observe(Event::State(self.membership.state()));
         self.with_membership(|membership, cx| membership.update_gossip_peers(cx, out));
         self.apply_initial_settings(out);
@@ -402,18 +361,13 @@ impl<D: Disk> Node<D> {
         self.membership
             .resume_change(self.replica.damage().is_restored(), out);
         self.poll_for_layout(out);
-        self.membership.await_announcement(&self.replica, out);
+        self.membership.await_announcement(out);
         self.with_recovery(out, |recovery, cx, out| recovery.gossip_loss_log(cx, out));
-        if let Some(heartbeat) = self.heartbeat(out.now) {
-            self.replica.write_journal(&heartbeat, out);
-        }
+        self.replica.write_journal(&self.heartbeat(out.now), out);
     }
 
     /// Schedules the resync of the ranges that recovery found to be incomplete.
     fn resume_resync(&mut self, out: &mut Outbox<'_>) {
-        if self.options.is_none() {
-            return schedule_resync(out);
-        }
         let what = self.recovery.take_startup_loss();
         let what = what.unwrap_or_else(|| "some ranges are corrupt or incomplete".into());
         let millionths = millionths(self.corrupt_ranges());
@@ -428,15 +382,9 @@ impl<D: Disk> Node<D> {
 /// Recovers the journal, or creates one if the disk has none.
 fn open_journal(
     disk: &mut impl Disk,
-    is_legacy: bool,
     watermarks: Option<Watermarks>,
 ) -> Result<(Journal, RecoveredState), JournalError> {
-    let existing = if is_legacy {
-        Journal::open(disk)?
-    } else {
-        Journal::recover(disk, watermarks)?
-    };
-    if let Some(existing) = existing {
+    if let Some(existing) = Journal::recover(disk, watermarks)? {
         return Ok(existing);
     }
     // The disk is new or was wiped. The node has no layout until a peer gives it one.
@@ -451,12 +399,11 @@ fn release_unowned<D: Disk>(
     id: NodeId,
     layout: &Layout,
     recovered: &RecoveredState,
-    is_legacy: bool,
 ) -> Result<RangeSet, LsmError> {
     let unowned = allowed_ranges(id, layout).complement();
     let is_removed = layout.change().is_none() && !layout.has(id);
     // Recovery marks every range as corrupt if the disk may be an older copy.
-    let is_restored = !is_legacy && recovered.corrupt_ranges.complement().is_empty();
+    let is_restored = recovered.corrupt_ranges.complement().is_empty();
     let is_empty = || {
         storage
             .load_within(&unowned)
@@ -470,7 +417,7 @@ fn release_unowned<D: Disk>(
     // has not been told of yet. Those records must stay. `None` is less than any version.
     if recovered.unowned_version <= Some(layout.stage().version) {
         // The members may have gone on without this node, and never received some of its records.
-        if is_removed && !is_legacy {
+        if is_removed {
             storage.set_records_aside()?;
         }
         storage.try_release(&unowned)?;
@@ -495,18 +442,17 @@ fn describe_loss(corrupt: &[Corruption], disk: &impl Disk) -> Option<String> {
 
 /// Scans the engine to count its records, unless it `is_intact` and has saved its counts. Corrupt
 /// ranges are passed to `record_damage` before they are removed. If there is no space for that or
-/// a read fails, `may_defer` leaves it to the running node.
+/// a read fails, it is left to the running node.
 fn count_records<D: Disk>(
     engine: Lsm<D>,
-    may_defer: bool,
     is_intact: bool,
     record_damage: impl FnMut(RangeSet, Values, &mut D) -> Result<(), DiskError>,
 ) -> Result<Storage<Lsm<D>>, LsmError> {
     let mut storage = Storage::uncounted(engine);
     let is_temporary =
         |error: &DiskError| *error == DiskError::Full || error.unreadable_file().is_some();
-    match count_and_salvage(&mut storage, may_defer, is_intact, record_damage) {
-        Err(LsmError::Disk(error)) if may_defer && is_temporary(&error) => {
+    match count_and_salvage(&mut storage, is_intact, record_damage) {
+        Err(LsmError::Disk(error)) if is_temporary(&error) => {
             // The node can serve its readable records meanwhile, which is better than not starting.
             storage.start_recount();
         }
@@ -517,7 +463,6 @@ fn count_records<D: Disk>(
 
 fn count_and_salvage<D: Disk>(
     storage: &mut Storage<Lsm<D>>,
-    may_defer: bool,
     is_intact: bool,
     mut record_damage: impl FnMut(RangeSet, Values, &mut D) -> Result<(), DiskError>,
 ) -> Result<(), LsmError> {
@@ -529,7 +474,7 @@ fn count_and_salvage<D: Disk>(
                 let mut result = Err(LsmError::Damaged(corruption));
                 // The same file may contain more corrupt blocks.
                 while let Err(LsmError::Damaged(corruption)) = result {
-                    if may_defer && storage.engine().is_block_intact(&corruption)? {
+                    if storage.engine().is_block_intact(&corruption)? {
                         // The block failed to read for a moment, and may do so again.
                         storage.start_recount();
                         return Ok(());

@@ -25,8 +25,7 @@ impl<D: Disk> Node<D> {
         self.id
     }
 
-    /// Returns the highest protocol level that this node uses. That is level 1 unless it was started
-    /// by [`Node::create`] or [`Node::recover`].
+    /// Returns the highest protocol level that this node uses.
     #[must_use]
     pub const fn level(&self) -> Level {
         self.level

@@ -46,9 +46,8 @@ impl Recovery {
         let may_compare =
             cx.levels.agreed(source) >= Level::V3 && !cx.replica.has_files_to_salvage();
         // An empty reply would not say whether the source has the same records or none.
-        let needs_records = self.is_first_of_two_passes(cx)
-            && !cx.replica.is_legacy()
-            && !cx.replica.unexamined(&tokens).is_empty();
+        let needs_records =
+            self.is_first_of_two_passes(cx) && !cx.replica.unexamined(&tokens).is_empty();
         let may_compare = may_compare && !needs_records;
         let local = may_compare.then(|| anti_entropy::record_page(cx.replica.storage(), &tokens));
         let fetch = match local {

@@ -77,7 +77,7 @@ impl Recovery {
         replica: &mut Replica<impl Disk>,
         now: Instant,
     ) -> bool {
-        if self.served_resyncs.is_empty() || replica.is_legacy() {
+        if self.served_resyncs.is_empty() {
             return false;
         }
         // Such writes have timed out by then, also on a coordinator whose clock is slow.

@@ -119,7 +119,7 @@ impl Recovery {
         };
         // Every membership message leads here, and computing the loss walks the whole ring.
         let checked = self.loss_record.checked_version.replace(change.version);
-        if checked == Some(change.version) || cx.replica.is_legacy() {
+        if checked == Some(change.version) {
             return;
         }
         let PossibleDataLoss {

@@ -229,7 +229,7 @@ impl Recovery {
         membership: &MembershipState,
         replica: &Replica<impl Disk>,
     ) -> bool {
-        let is_restored = replica.damage().is_restored() && !replica.is_legacy();
+        let is_restored = replica.damage().is_restored();
         let is_confirmed = self.resync.confirmed_generation == Some(replica.generation());
         is_restored && membership.layout().is_some() && !is_confirmed
     }
@@ -245,7 +245,7 @@ impl Recovery {
         let MembershipMessage::PollReply { generation, stage } = *message else {
             return;
         };
-        if cx.replica.damage().is_restored() && !cx.replica.is_legacy() {
+        if cx.replica.damage().is_restored() {
             let version = stage.map_or(0, |stage| stage.version);
             self.resync.peer_versions.insert(from, version);
             if stage.is_some_and(|stage| matches!(stage.step, Step::Committed | Step::Retired)) {
@@ -266,7 +266,7 @@ impl Recovery {
         source.is_confirmed = true;
         if let Some(change) = cx.membership.layout().and_then(Layout::change) {
             let has_committed = stage.version == change.version && stage.step >= Step::Committed;
-            if has_committed && !cx.replica.is_legacy() {
+            if has_committed {
                 // The source then also has a full copy of the ranges that it has gained.
                 source.complete = source.complete.union(&owned_ranges(from, &change.after));
             }
@@ -316,17 +316,15 @@ impl Recovery {
         let mut received = page_tokens(&source.tokens, until);
         let is_stored = if !has_second_pass {
             cx.replica.repair(cells, None, out)
-        } else if !cx.replica.is_legacy() {
+        } else {
             // A page may cover more local records than one step can examine.
             let remaining = cx.replica.collect_unmerged(&received, &cells);
             remaining.is_some_and(|remaining| {
                 received = received.difference(&remaining);
                 true
             })
-        } else {
-            true
         };
-        if !is_stored && !cx.replica.is_legacy() {
+        if !is_stored {
             // The next attempt starts with this page.
             self.resync.refused_at = Some(out.now);
             return out.set_timer(TimerId::Resync, out.now + SPACE_POLL_INTERVAL);
@@ -346,11 +344,6 @@ impl Recovery {
         self.resync
             .sources
             .retain(|source| !source.tokens.is_empty());
-        if !is_stored {
-            // The records could not be written, so start over.
-            self.resync.scope = None;
-            return schedule_resync(out);
-        }
         let is_source_finished = until.is_none() && !self.resync.is_awaiting(from);
         if cx.levels.own < Level::V3 || is_source_finished {
             return self.fetch_next(cx, out);
@@ -422,10 +415,8 @@ impl Recovery {
             cx.membership.inquire(peer, cx.replica, out);
             return schedule_resync(out);
         }
-        if !cx.replica.is_legacy() {
-            let doubtful = self.take_doubtful_ranges(cx);
-            self.note_possible_loss(&doubtful, cx, out);
-        }
+        let doubtful = self.take_doubtful_ranges(cx);
+        self.note_possible_loss(&doubtful, cx, out);
         // Other replicas are about to trust this copy, so they must know what it may lack.
         let replicas = self.resync.replicas.clone();
         self.resync.awaits_replicas = !self.secure_possible_loss(&replicas, cx, out);

@@ -49,7 +49,7 @@ impl Recovery {
     ) -> bool {
         let is_restored =
             replica.damage().is_restored() || self.restored_version == Some(stage.version);
-        !replica.is_legacy() && stage.step == Step::Announced && is_restored
+        stage.step == Step::Announced && is_restored
     }
 
     /// Begins to verify the disk, if the node has run before.
@@ -210,8 +210,7 @@ impl Recovery {
             }
         }
         // Other witnesses may remember higher numbers, but numbers grow more slowly than the clock.
-        let clock = cx.unix_time.map_or(0, micros);
-        let floor = clock.max(number.saturating_add(1));
+        let floor = micros(cx.unix_time).max(number.saturating_add(1));
         self.journal_checkpoint_entry(CheckpointEntry::Floor(floor), cx, out);
     }
 

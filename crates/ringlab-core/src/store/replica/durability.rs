@@ -288,9 +288,7 @@ impl<D: Disk> Replica<D> {
             // Two restores of one copy start from the same generation, so this skip is random too.
             generation => generation + 1 + out.random_below(GENERATION_SKIP_MAX),
         };
-        if !self.is_legacy() {
-            self.move_actor_to_generation();
-        }
+        self.move_actor_to_generation();
         self.hints.start_generation(self.generation);
         self.journal.write(&Entry::Generation(self.generation));
     }
@@ -334,8 +332,7 @@ impl<D: Disk> Replica<D> {
                 LsmError::Damaged(corruption) => {
                     // The engine also reports a block that merely failed to read. Dropping that
                     // could destroy intact records, so the block is read once more first.
-                    let is_certain = self.is_legacy()
-                        || corruption.part != Part::Block
+                    let is_certain = corruption.part != Part::Block
                         || self.files_to_salvage.contains(&corruption.file);
                     if is_certain || self.confirm_corruption(&corruption, out) {
                         self.handle_corruption(corruption, out);

@@ -92,29 +92,10 @@ pub enum JournalError {
 impl Journal {
     /// Recovers the journal and starts a new generation. Returns `None` if the disk has no journal.
     /// O(bytes).
-    pub(crate) fn open(
-        disk: &mut impl Disk,
-    ) -> Result<Option<(Self, RecoveredState)>, JournalError> {
-        let Some((number, mut state)) = Self::read(disk)? else {
-            return Ok(None);
-        };
-        // The last run may have used later generations of its block than the journal shows.
-        state.generation = (state.generation / GENERATIONS_PER_OPEN + 1) * GENERATIONS_PER_OPEN;
-        // Start a new log, because the old one may end in a torn record.
-        let snapshot_bytes = write_snapshot(disk, number + 1, &state.entries())?;
-        for name in disk.list()? {
-            if Self::is_log(&name) {
-                disk.delete(&name)?;
-            }
-        }
-        let journal = Self::start_log(disk, number + 1, snapshot_bytes)?;
-        Ok(Some((journal, state)))
-    }
-
-    /// Recovers like [`Self::open`], but also on a full disk: the first sync that finds space then
-    /// completes the recovery. If the log ends before its watermark, every range is marked as corrupt,
-    /// since the lost entries may have said so, or have changed the members. The watermarks of an only
-    /// node rule both out.
+    ///
+    /// On a full disk, the first sync that finds space completes the recovery. If the log ends before
+    /// its watermark, every range is marked as corrupt, since the lost entries may have said so, or have
+    /// changed the members. The watermarks of an only node rule both out.
     pub(crate) fn recover(
         disk: &mut impl Disk,
         watermarks: Option<Watermarks>,

@@ -58,7 +58,7 @@ impl<D: Disk> Replica<D> {
     /// O(records that have not been examined).
     pub(crate) fn prepare_to_delete(&mut self, ranges: &RangeSet) -> Option<RangeSet> {
         // Any other node deletes only ranges that their new owners have confirmed.
-        if !self.damage.is_restored() || self.is_legacy() {
+        if !self.damage.is_restored() {
             let written = self.write_unmerged();
             return self.ok_or_queue_error(written).map(|()| ranges.clone());
         }

@@ -1,5 +1,5 @@
 //! A replica's care of its disk: refusing values when space is low, reclaiming space and keeping
-//! watermarks. Only nodes that `Node::create` or `Node::recover` started do any of this.
+//! watermarks.
 
 use std::time::Duration;
 
@@ -34,21 +34,9 @@ pub(super) struct Upkeep {
 }
 
 impl<D: Disk> Replica<D> {
-    pub(crate) fn start_upkeep(&mut self) {
-        self.upkeep = Some(Upkeep::default());
-    }
-
-    /// Returns whether the node was started by a constructor older than `Node::create` and
-    /// `Node::recover`. Such a node keeps its released behaviour.
-    pub(crate) const fn is_legacy(&self) -> bool {
-        self.upkeep.is_none()
-    }
-
     /// Tells the replica whether its node is the only member, with no change in progress.
     pub(crate) const fn set_alone(&mut self, is_alone: bool) {
-        if let Some(upkeep) = &mut self.upkeep {
-            upkeep.is_alone = is_alone;
-        }
+        self.upkeep.is_alone = is_alone;
     }
 
     /// Runs the tick if it is due, and sets a timer for the next one unless all is quiet. Any input
@@ -57,31 +45,22 @@ impl<D: Disk> Replica<D> {
         if self.state == DiskState::Failed {
             return;
         }
-        let Some(upkeep) = &mut self.upkeep else {
-            return;
-        };
         let is_loading = is_joining || self.damage.needs_resync();
         self.storage.engine_mut().set_bulk_loading(is_loading);
-        if out.now >= upkeep.next_tick {
-            upkeep.next_tick = out.now + TICK_INTERVAL;
+        if out.now >= self.upkeep.next_tick {
+            self.upkeep.next_tick = out.now + TICK_INTERVAL;
             self.tick(out);
         }
         // Background work uses the same timer, and setting it here would postpone that work.
-        if let Some(upkeep) = &mut self.upkeep
-            && !upkeep.is_timer_set
-            && !self.work_scheduled
-            && self.storage.engine().needs_tick()
-        {
-            upkeep.is_timer_set = true;
-            out.set_timer(TimerId::Disk, upkeep.next_tick);
+        if !self.upkeep.is_timer_set && !self.work_scheduled && self.storage.engine().needs_tick() {
+            self.upkeep.is_timer_set = true;
+            out.set_timer(TimerId::Disk, self.upkeep.next_tick);
         }
     }
 
     /// Records that the disk timer has expired.
     pub(super) const fn clear_upkeep_timer(&mut self) {
-        if let Some(upkeep) = &mut self.upkeep {
-            upkeep.is_timer_set = false;
-        }
+        self.upkeep.is_timer_set = false;
     }
 
     /// Starts a compaction that frees the disk space of overwritten and deleted records.
@@ -129,29 +108,25 @@ impl<D: Disk> Replica<D> {
 
     /// Records the synced ends of the write-ahead log and the journal.
     pub(super) fn write_watermarks(&mut self) -> Result<(), DiskError> {
-        let Some(upkeep) = &mut self.upkeep else {
-            return Ok(());
-        };
         let engine = self.storage.engine_mut();
         let marks = Watermarks {
             wal: engine.watermark(),
             journal: self.journal.watermark(),
-            is_sole_copy: upkeep.is_alone
+            is_sole_copy: self.upkeep.is_alone
                 && !self.damage.needs_resync()
                 && engine.identifies_files(),
         };
-        ignore_full(upkeep.watermarks.write(engine.disk_mut(), marks))
+        ignore_full(self.upkeep.watermarks.write(engine.disk_mut(), marks))
     }
 
     /// Returns whether the journal is to be compacted early.
     pub(super) fn has_journal_request(&self) -> bool {
-        (self.upkeep.as_ref()).is_some_and(|upkeep| upkeep.is_journal_due)
+        self.upkeep.is_journal_due
     }
 
     /// Returns whether the journal is to be compacted early, and withdraws that request.
     pub(crate) fn take_journal_request(&mut self) -> bool {
-        let upkeep = self.upkeep.as_mut();
-        upkeep.is_some_and(|upkeep| std::mem::take(&mut upkeep.is_journal_due))
+        std::mem::take(&mut self.upkeep.is_journal_due)
     }
 
     fn tick(&mut self, out: &mut Outbox<'_>) {
@@ -178,14 +153,12 @@ impl<D: Disk> Replica<D> {
 
     /// Rewrites the watermarks, and perhaps the journal, after the next sync.
     fn shrink_metadata(&mut self, includes_journal: bool, out: &mut Outbox<'_>) {
-        let Some(upkeep) = &mut self.upkeep else {
-            return;
-        };
         // The new snapshot is written before the old one is deleted, and only hints can make it
         // large.
         let has_space = !self.storage.engine().is_low_on_space() || self.hints.len() == 0;
-        upkeep.is_journal_due |= includes_journal && has_space && self.journal.entry_bytes() > 0;
-        if upkeep.watermarks.shrink() || upkeep.is_journal_due {
+        self.upkeep.is_journal_due |=
+            includes_journal && has_space && self.journal.entry_bytes() > 0;
+        if self.upkeep.watermarks.shrink() || self.upkeep.is_journal_due {
             self.request_sync(out);
         }
     }

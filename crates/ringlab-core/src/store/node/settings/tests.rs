@@ -9,8 +9,8 @@ use super::*;
 use crate::ring::{NodeSpec, Ring, Weight};
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::settings::{Merge, Setting};
-use crate::store::model::version::{Siblings, VersionVector};
-use crate::store::node::{NodeResources, OpenError, testing};
+use crate::store::model::version::{ClusterId, Siblings, VersionVector};
+use crate::store::node::{NodeResources, OpenError, StartError, StartOptions, testing};
 use crate::store::protocol::layout::{ChangeError, Layout, MembershipChange, Stage, Step};
 use crate::store::protocol::message::{
     Effect, Event, HintId, Input, MembershipMessage, Message, NewVersion, RequestId,
@@ -264,13 +264,15 @@ fn invalid_settings() -> (Settings, String) {
 fn open_rejects_invalid_settings() {
     let (settings, expected) = invalid_settings();
     let resources = || NodeResources::new(MemoryDisk::default());
-    let joining = Node::open(ID, settings, resources()).err().unwrap();
+    let options = StartOptions::new(ID, ClusterId(1), std::time::Duration::ZERO, 0);
     let layout = single_node().layout().unwrap().clone();
-    let bootstrapped = Node::bootstrap(ID, settings, layout, resources())
-        .err()
-        .unwrap();
-    for error in [joining, bootstrapped] {
-        assert!(matches!(error, OpenError::Settings(_)), "{error:?}");
+    let joining = Node::recover(&options, settings, resources());
+    let founding = Node::create(&options, settings, layout, resources());
+    for error in [joining, founding].map(Result::unwrap_err) {
+        assert!(
+            matches!(error, StartError::Open(OpenError::Settings(_))),
+            "{error:?}"
+        );
         assert_eq!(error.to_string(), expected);
     }
 }
