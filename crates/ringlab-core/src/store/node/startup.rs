@@ -182,7 +182,7 @@ impl<D: Disk> Node<D> {
             may_upgrade: true,
             entropy: options.entropy,
         };
-        let engine = Lsm::recover(disk, store, Some(safeguards), |_, _| Ok(()))?;
+        let engine = Lsm::recover(disk, store, safeguards, |_, _| Ok(()))?;
         let version = layout.stage().version;
         let storage = Storage::new(engine)?;
         let actor = Actor {
@@ -295,7 +295,7 @@ impl<D: Disk> Node<D> {
             // Whether it has missed a deletion is for its witnesses to say.
             record_damage(everything, Values::Kept, &mut disk).map_err(JournalError::from)?;
         }
-        let engine = Lsm::recover(disk, store, Some(safeguards), |corrupt, disk| {
+        let engine = Lsm::recover(disk, store, safeguards, |corrupt, disk| {
             loss = describe_loss(corrupt, disk);
             let ranges = corrupt.iter().map(|corruption| corruption.range);
             record_damage(ranges.collect(), Values::MayBeDeleted, disk)

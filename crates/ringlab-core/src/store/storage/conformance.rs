@@ -95,7 +95,7 @@ impl<D: Disk> EngineFixture for LsmFixture<D> {
             .take()
             .ok_or("the engine is already open, or failed to open")?;
         self.safeguards.entropy += 1;
-        let engine = Lsm::recover(disk, TINY, Some(self.safeguards), |_, _| Ok(()));
+        let engine = Lsm::recover(disk, TINY, self.safeguards, |_, _| Ok(()));
         let mut engine = engine.map_err(|error| error.to_string())?;
         if let Some(corruption) = engine.recovery().damaged.first() {
             return Err(corruption.to_string());

@@ -182,8 +182,6 @@ pub struct Lsm<D> {
     leftovers: Vec<TableCheck>,
     /// See [`in_memory`].
     is_in_memory: bool,
-    /// If this is not set, the next four fields keep their defaults.
-    manages_space: bool,
     counts: Counts,
     dead: DeadBytes,
     reclaim: Reclaim,
@@ -373,7 +371,7 @@ impl<D: Disk> Lsm<D> {
             }),
             _ => None,
         };
-        if self.manages_space && !self.tables.is_empty() {
+        if !self.tables.is_empty() {
             let mut lookups = self.lookups.write();
             lookups.insert(key, result.as_ref(), self.settings.cache_bytes);
         }
@@ -514,9 +512,7 @@ impl<D: Disk> Lsm<D> {
             bytes: self.encoded.len() as u64,
         };
         let overwritten = self.memtable.insert(key, entry);
-        if self.manages_space {
-            self.count_write(key, record, overwritten);
-        }
+        self.count_write(key, record, overwritten);
         Ok(())
     }
 

@@ -71,8 +71,7 @@ impl<D: Disk> Lsm<D> {
     pub(super) fn start_task(&mut self, budget: u64) -> bool {
         let budget = budget.saturating_mul(BUDGET_FACTOR);
         // A job on a nearly full disk must be checked between small slices. A salvage changes the tables.
-        let may_start =
-            self.manages_space && self.space.headroom / 2 >= budget && !self.is_salvaging();
+        let may_start = self.space.headroom / 2 >= budget && !self.is_salvaging();
         if !may_start {
             return false;
         }

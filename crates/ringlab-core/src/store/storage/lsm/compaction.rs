@@ -108,9 +108,9 @@ impl Job {
         Self { writer, from, keys }
     }
 
-    /// Makes the job also write a key file, if there are `options` for one.
-    pub(super) fn with_key_file(self, options: Option<BuildOptions>) -> Self {
-        let keys = options.map_or(KeyStage::Unwanted, KeyStage::Waiting);
+    /// Makes the job also write a key file.
+    pub(super) fn with_key_file(self, options: BuildOptions) -> Self {
+        let keys = KeyStage::Waiting(options);
         Self { keys, ..self }
     }
 

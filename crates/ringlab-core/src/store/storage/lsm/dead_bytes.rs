@@ -182,11 +182,9 @@ impl<D: Disk> Lsm<D> {
                 add(counts, table, Amount::one(bytes));
             })?;
         }
-        if self.manages_space {
-            self.dead = dead;
-            self.counts = Counts::new(total, self.memtable.len() == 0);
-            self.save_counts();
-        }
+        self.dead = dead;
+        self.counts = Counts::new(total, self.memtable.len() == 0);
+        self.save_counts();
         Ok(total)
     }
 

@@ -84,10 +84,9 @@ impl KeyIndex {
 }
 
 impl<D: Disk> Lsm<D> {
-    /// Returns how a job is to write its key file, unless the engine has none.
-    pub(super) fn key_file_options(&self, is_oldest: bool) -> Option<BuildOptions> {
-        let options = BuildOptions::new(&self.settings, is_oldest, margin(&self.settings));
-        self.manages_space.then_some(options)
+    /// Returns how a job is to write its key file.
+    pub(super) fn key_file_options(&self, is_oldest: bool) -> BuildOptions {
+        BuildOptions::new(&self.settings, is_oldest, margin(&self.settings))
     }
 
     /// Opens the key files of the live tables, and deletes all others.

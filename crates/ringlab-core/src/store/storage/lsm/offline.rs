@@ -176,7 +176,7 @@ impl<'a, D: Disk> OfflineStore<'a, D> {
         for (index, (number, segment)) in segments.iter().enumerate() {
             let next = segments.get(index + 1).map(|(_, next)| next);
             let marked = watermark.filter(|mark| mark.segment == *number);
-            let synced = synced_length(segment, next, true).max(marked.unwrap_or_default().offset);
+            let synced = synced_length(segment, next).max(marked.unwrap_or_default().offset);
             let mut is_intact = segment.scan(synced).corrupt.is_empty();
             for write in all_writes(segment) {
                 is_intact &= write.is_some();

@@ -128,11 +128,9 @@ impl<D: Disk> Lsm<D> {
     /// Makes [`work`](super::StorageEngine::work) reclaim all bytes that are dead now, except in
     /// tables that there is no space to rewrite.
     pub(crate) const fn request_compaction(&mut self) {
-        if self.manages_space {
-            self.reclaim.request = Some(Request::Flush(self.log.number()));
-            self.reclaim.failures = 0;
-            self.reclaim.pause = 0;
-        }
+        self.reclaim.request = Some(Request::Flush(self.log.number()));
+        self.reclaim.failures = 0;
+        self.reclaim.pause = 0;
     }
 
     /// Returns whether a requested compaction is unfinished.
@@ -142,7 +140,7 @@ impl<D: Disk> Lsm<D> {
 
     /// Returns whether to flush the memtable before it is full.
     pub(super) fn is_flush_worthwhile(&self) -> bool {
-        let may_flush_early = self.manages_space && !self.is_in_memory && !self.reclaim.is_paused();
+        let may_flush_early = !self.is_in_memory && !self.reclaim.is_paused();
         if !may_flush_early || self.memtable.len() == 0 {
             return false;
         }
@@ -158,7 +156,7 @@ impl<D: Disk> Lsm<D> {
     /// Selects a table to rewrite without its dead entries, once no flush is due. The oldest goes
     /// first, because deletion markers must stay as long as the records that they hide.
     pub(super) fn choose_rewrite(&mut self) -> Option<Range<usize>> {
-        if !self.manages_space || self.reclaim.is_paused() {
+        if self.reclaim.is_paused() {
             return None;
         }
         // The flush is over or impossible. Leaving out later tables lets the request end under

@@ -84,7 +84,7 @@ impl<D: Disk> Lsm<D> {
         open(
             disk,
             settings,
-            Some(safeguards),
+            safeguards,
             &mut |damaged, _| match damaged.first() {
                 Some(corruption) => Err(corruption.clone().into()),
                 None => Ok(()),
@@ -113,16 +113,17 @@ impl<D: Disk> Lsm<D> {
         on_corruption: impl FnOnce(&[Corruption], &mut D) -> Result<(), DiskError>,
     ) -> Result<Self, LsmError> {
         let safeguards = Safeguards::without_node(&disk);
-        Self::recover(disk, settings, Some(safeguards), on_corruption)
+        Self::recover(disk, settings, safeguards, on_corruption)
     }
 
-    /// Opens the store like [`salvage`](Self::salvage). With `safeguards`, it also notices that the
-    /// end of the log is gone, opens on a full disk unless there is corruption, and manages space. It
-    /// then takes no failed read for corruption, and keeps unlisted files that it does not supersede.
+    /// Opens the store like [`salvage`](Self::salvage), with what its node knows about it.
+    ///
+    /// It opens on a full disk unless there is corruption, takes no failed read for corruption, and keeps
+    /// the unlisted files that it does not supersede.
     pub(crate) fn recover(
         disk: D,
         settings: LsmSettings,
-        safeguards: Option<Safeguards>,
+        safeguards: Safeguards,
         on_corruption: impl FnOnce(&[Corruption], &mut D) -> Result<(), DiskError>,
     ) -> Result<Self, LsmError> {
         let mut on_corruption = Some(on_corruption);
@@ -139,7 +140,12 @@ impl<D: Disk> Lsm<D> {
 
     /// Opens the readable part of the store without changing the disk. The engine rejects writes.
     pub(crate) fn inspect(disk: D) -> Result<Self, LsmError> {
-        let found = Contents::read(&disk, None)?;
+        let safeguards = Safeguards {
+            watermark: None,
+            may_upgrade: false,
+            entropy: 0,
+        };
+        let found = Contents::read(&disk, safeguards)?;
         Ok(Self {
             memtable: found.memtable,
             tables: found.tables,
@@ -155,14 +161,12 @@ type CorruptionHandler<'a, D> = dyn FnMut(&[Corruption], &mut D) -> Result<(), L
 fn open<D: Disk>(
     mut disk: D,
     settings: LsmSettings,
-    safeguards: Option<Safeguards>,
+    safeguards: Safeguards,
     on_corruption: &mut CorruptionHandler<'_, D>,
 ) -> Result<Lsm<D>, LsmError> {
     settings.check()?;
     let mut found = Contents::read(&disk, safeguards)?;
-    if safeguards.is_some() {
-        found.defer_leftover_tables(&disk, &settings)?;
-    }
+    found.defer_leftover_tables(&disk, &settings)?;
     let damaged = &found.recovery.damaged;
     // The loss is recorded before any file changes. The steps below remove its traces, and a crash
     // could otherwise leave a store that looks intact.
@@ -179,30 +183,28 @@ fn open<D: Disk>(
     for corruption in damaged {
         quarantine::mark(&mut disk, &corruption.file)?;
     }
-    if safeguards.is_some() {
-        found.set_aside_unlisted_data(&mut disk)?;
-    }
+    found.set_aside_unlisted_data(&mut disk)?;
     // Deleting obsolete files now makes room for the flush. If the log has no live segment, they
     // stay until a new one exists, because a disk without any segment looks as if it had lost its
     // log.
-    if safeguards.is_none() || !found.logs.is_empty() {
+    if !found.logs.is_empty() {
         found.delete_obsolete_files(&mut disk, &found.manifest)?;
     }
-    let log_format = match safeguards {
-        Some(safeguards) if safeguards.may_upgrade => LogFormat {
+    let log_format = match safeguards.may_upgrade {
+        true => LogFormat {
             id: Some(safeguards.entropy),
             ..WAL
         },
-        _ => found.manifest.log_format,
+        false => found.manifest.log_format,
     };
     let mut log = Log::deferred(log_format, found.next_log(), 0);
-    if found.is_new && safeguards.is_some() {
+    if found.is_new {
         // After a crash, a manifest without any segment would look as if the log had been lost.
         log.create_file(&mut disk)?;
     }
     // On a full disk, the engine can continue the old log instead of flushing it. That requires a
     // manifest, and a log that the next start can replay without finding the same corruption again.
-    let may_keep_log = safeguards.is_some() && damaged.is_empty() && !found.is_new;
+    let may_keep_log = damaged.is_empty() && !found.is_new;
     let has_space = has_space_for(
         disk.available_bytes(),
         flush_bytes(&found.memtable),
@@ -222,10 +224,8 @@ fn open<D: Disk>(
     let mut replayed = None;
     let engine = match flushed {
         Ok((manifest, tables)) => {
-            if safeguards.is_some() {
-                // A crash must not leave the disk without a segment, which would look like a loss.
-                ignore_full(log.create_file(&mut disk))?;
-            }
+            // A crash must not leave the disk without a segment, which would look like a loss.
+            ignore_full(log.create_file(&mut disk))?;
             found.delete_obsolete_files(&mut disk, &manifest)?;
             // After corruption, the saved counts would include records that are gone.
             replayed = damaged.is_empty().then_some((found.tables, found.memtable));
@@ -240,20 +240,14 @@ fn open<D: Disk>(
         Err(error) => return Err(error),
     };
     let mut engine = Lsm {
-        manages_space: safeguards.is_some(),
         leftovers,
         ..engine
     };
-    match engine.log.create_file(&mut engine.disk) {
-        // The first write creates the file. Until then, the node can serve reads.
-        Err(DiskError::Full) if engine.manages_space => {}
-        created => created?,
-    }
-    if engine.manages_space {
-        engine.open_key_files();
-        if let Some((tables, memtable)) = replayed {
-            engine.restore_counts(&tables, &memtable);
-        }
+    // On a full disk, the first write creates the file. Until then, the node can serve reads.
+    ignore_full(engine.log.create_file(&mut engine.disk))?;
+    engine.open_key_files();
+    if let Some((tables, memtable)) = replayed {
+        engine.restore_counts(&tables, &memtable);
     }
     Ok(engine)
 }
@@ -278,7 +272,7 @@ struct Contents {
 }
 
 impl Contents {
-    fn read(disk: &impl Disk, safeguards: Option<Safeguards>) -> Result<Self, LsmError> {
+    fn read(disk: &impl Disk, safeguards: Safeguards) -> Result<Self, LsmError> {
         let mut names = disk.list()?;
         let is_new = !names.iter().any(|name| name == MANIFEST);
         if is_new {
@@ -293,7 +287,7 @@ impl Contents {
         let next_table = highest.max().map_or(0, |highest| highest + 1);
         let mut found = Self {
             is_new,
-            tables: open_tables(disk, &manifest, safeguards, &mut recovery)?,
+            tables: open_tables(disk, &manifest, safeguards.may_upgrade, &mut recovery)?,
             next_table: next_table.max(manifest.next_table),
             logs: live_segments(&names, &manifest, &mut recovery),
             last_log_bytes: 0,
@@ -302,10 +296,8 @@ impl Contents {
             manifest,
             recovery,
         };
-        if let Some(safeguards) = safeguards {
-            found.check_last_segment(&names, safeguards.watermark);
-        }
-        found.replay(disk, safeguards)?;
+        found.check_last_segment(&names, safeguards.watermark);
+        found.replay(disk, safeguards.watermark)?;
         Ok(found)
     }
 
@@ -394,10 +386,8 @@ impl Contents {
         }
     }
 
-    fn replay(&mut self, disk: &impl Disk, safeguards: Option<Safeguards>) -> Result<(), LsmError> {
+    fn replay(&mut self, disk: &impl Disk, watermark: Option<LogPosition>) -> Result<(), LsmError> {
         let format = self.manifest.log_format;
-        let watermark = safeguards.and_then(|safeguards| safeguards.watermark);
-        let may_follow_torn = safeguards.is_some() || format != WAL_V1;
         let read = |log: Option<&u64>| log.map(|&log| Segment::read(disk, format, log)).transpose();
         let recovery = &mut self.recovery;
         let mut next = read(self.logs.first())?;
@@ -413,7 +403,7 @@ impl Contents {
                 recovery.damaged.push(foreign);
                 continue;
             }
-            let synced = synced_length(&segment, next.as_ref(), may_follow_torn);
+            let synced = synced_length(&segment, next.as_ref());
             let watermark = watermark.filter(|watermark| watermark.segment == number);
             let scan = segment.scan(synced.max(watermark.unwrap_or_default().offset));
             let corruption = |offset| whole_ring_corruption(segment.file(), offset, Part::Record);
@@ -526,7 +516,6 @@ fn empty<D>(disk: D, settings: LsmSettings, log_format: LogFormat, log: Log) -> 
         garbage: Garbage::default(),
         leftovers: Vec::new(),
         is_in_memory: false,
-        manages_space: false,
         counts: Default::default(),
         keys: Locked::default(),
         dead: DeadBytes::default(),
@@ -570,17 +559,12 @@ fn read_manifest(disk: &impl Disk, names: &[String]) -> Result<Manifest, LsmErro
 fn open_tables(
     disk: &impl Disk,
     manifest: &Manifest,
-    safeguards: Option<Safeguards>,
+    may_upgrade: bool,
     recovery: &mut Recovery,
 ) -> Result<Vec<Arc<Table>>, LsmError> {
     let mut tables = Vec::new();
-    let may_upgrade = safeguards.is_some_and(|safeguards| safeguards.may_upgrade);
     for &Listed { number, id } in &manifest.tables {
-        let opened = match safeguards {
-            Some(_) => Table::open_strictly(disk, number),
-            None => Table::open(disk, number),
-        };
-        let identified = match opened {
+        let identified = match Table::open_strictly(disk, number) {
             // A table without a recorded ID gets one now, for the manifest that this start writes.
             Ok(table) if id.is_some() || may_upgrade => {
                 table.identify(disk, id).map_err(Into::into)
@@ -619,20 +603,10 @@ fn live_segments(names: &[String], manifest: &Manifest, recovery: &mut Recovery)
 
 /// Returns how much of `segment` is known to have been synced. Its successor `may_follow_torn` data
 /// if a recovery on a full disk may have continued the log.
-pub(super) fn synced_length(
-    segment: &Segment,
-    next: Option<&Segment>,
-    may_follow_torn: bool,
-) -> u64 {
-    match next
-        .filter(|next| !next.is_foreign())
-        .map(Segment::previous)
-    {
-        Some(Some(length)) => length,
-        // A segment with a successor was fully synced, even if its recorded length is lost.
-        Some(None) if !may_follow_torn => segment.len(),
-        _ => segment.synced(),
-    }
+pub(super) fn synced_length(segment: &Segment, next: Option<&Segment>) -> u64 {
+    let next = next.filter(|next| !next.is_foreign());
+    let recorded = next.and_then(Segment::previous);
+    recorded.unwrap_or_else(|| segment.synced())
 }
 
 pub(super) fn decode_write(payload: &[u8]) -> Result<(Key, Entry), Malformed> {

@@ -109,7 +109,7 @@ impl<D: Disk> Lsm<D> {
                 self.log.synced()
             } else {
                 let next = Segment::read(&self.disk, self.log_format, number + 1)?;
-                synced_length(&segment, Some(&next), self.manages_space)
+                synced_length(&segment, Some(&next))
             };
             let damaged = segment.scan(synced).corrupt.into_iter();
             found.extend(

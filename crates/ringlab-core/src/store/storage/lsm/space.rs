@@ -95,9 +95,6 @@ impl<D: Disk> Lsm<D> {
     }
 
     pub(super) fn measure_space(&mut self) {
-        if !self.manages_space {
-            return;
-        }
         let margin = margin(&self.settings);
         let Some(available) = ballast::release_if_needed(&mut self.disk, &self.settings) else {
             self.space = Space::UNLIMITED;
@@ -159,7 +156,7 @@ impl<D: Disk> Lsm<D> {
     /// Returns whether the log may preallocate. Zeros would add to what a refill writes, and take
     /// space from a disk that is nearly full.
     pub(super) fn may_preallocate(&self) -> bool {
-        let has_current_log = self.manages_space && self.log_format.suffix == WAL.suffix;
+        let has_current_log = self.log_format.suffix == WAL.suffix;
         let has_room = self.space.headroom >= 4 * PREALLOCATION_BYTES_MAX;
         has_current_log && has_room && !self.reclaim.is_bulk_loading
     }

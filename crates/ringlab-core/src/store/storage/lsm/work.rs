@@ -220,9 +220,7 @@ impl<D: Disk> Lsm<D> {
         let Some(job) = &mut self.job else {
             return Ok(Work::Idle);
         };
-        let neighbours = self
-            .manages_space
-            .then(|| Neighbours::of(job.inputs(), &self.tables));
+        let neighbours = Some(Neighbours::of(job.inputs(), &self.tables));
         let stepped = job.step(&mut self.disk, self.frozen.as_deref(), neighbours, budget);
         self.handle_slice(stepped)?;
         Ok(Work::More)
@@ -282,7 +280,7 @@ impl<D: Disk> Lsm<D> {
         Ok(Some(self.with_format(job, includes_oldest)))
     }
 
-    /// Makes a new job write the digest and the key file, if this engine's tables have them.
+    /// Makes a new job write its key file, and the digest if this engine's tables have one.
     fn with_format(&self, job: Job, is_oldest: bool) -> Job {
         job.with_digest(self.identifies_files())
             .with_key_file(self.key_file_options(is_oldest))
@@ -374,10 +372,8 @@ impl<D: Disk> Lsm<D> {
         }
         self.stop_on_error(written)?;
         let input_bytes = self.table_bytes(&inputs);
-        if self.manages_space {
-            self.count_output(&table, job.writer.markers(), &job.from);
-            self.reclaim.count_success();
-        }
+        self.count_output(&table, job.writer.markers(), &job.from);
+        self.reclaim.count_success();
         // The manifest is durable, so the engine can switch to the new tables and give up the
         // inputs.
         self.tables = tables;
@@ -411,9 +407,7 @@ impl<D: Disk> Lsm<D> {
         self.corrupt_tables.remove(&number);
         self.cache.get_mut().evict_table(number);
         self.keys.get_mut().remove_table(number);
-        if self.manages_space {
-            self.garbage.files.push(key_file_name(number));
-        }
+        self.garbage.files.push(key_file_name(number));
     }
 
     /// Returns the live tables with `new` in place of its inputs, and the numbers of those inputs.
@@ -442,7 +436,7 @@ impl<D: Disk> Lsm<D> {
 
     /// Aborts all jobs after `error`, and excludes a table that failed to read from compactions.
     fn fail_job(&mut self, error: LsmError) -> LsmError {
-        if self.manages_space && error == LsmError::Disk(DiskError::Full) {
+        if error == LsmError::Disk(DiskError::Full) {
             self.reclaim.back_off();
         }
         self.abort_jobs();
@@ -450,7 +444,7 @@ impl<D: Disk> Lsm<D> {
             LsmError::Damaged(corruption) if corruption.part == Part::Block => {
                 Some(corruption.file.as_str())
             }
-            LsmError::Disk(error) if self.manages_space => error.unreadable_file(),
+            LsmError::Disk(error) => error.unreadable_file(),
             _ => None,
         };
         self.corrupt_tables

@@ -80,7 +80,7 @@ fn open(disk: MemoryDisk, settings: LsmSettings) -> Engine {
         may_upgrade: true,
         entropy: 0,
     };
-    let mut engine = Lsm::recover(disk, settings, Some(safeguards), |_, _| Ok(())).unwrap();
+    let mut engine = Lsm::recover(disk, settings, safeguards, |_, _| Ok(())).unwrap();
     engine.write_missing_key_files();
     engine
 }

@@ -12,7 +12,7 @@ fn open(disk: MemoryDisk, entropy: Option<u64>) -> Lsm<MemoryDisk> {
         may_upgrade: entropy.is_some(),
         entropy: entropy.unwrap_or(0),
     };
-    Lsm::recover(disk, LOG_ONLY, Some(safeguards), |_, _| Ok(())).unwrap()
+    Lsm::recover(disk, LOG_ONLY, safeguards, |_, _| Ok(())).unwrap()
 }
 
 fn value(byte: u8) -> Siblings {

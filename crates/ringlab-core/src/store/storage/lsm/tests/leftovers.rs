@@ -12,7 +12,7 @@ fn open(disk: MemoryDisk) -> Lsm<MemoryDisk> {
         may_upgrade: true,
         entropy: 0,
     };
-    Lsm::recover(disk, LsmSettings::DEFAULT, Some(safeguards), |_, _| Ok(())).unwrap()
+    Lsm::recover(disk, LsmSettings::DEFAULT, safeguards, |_, _| Ok(())).unwrap()
 }
 
 /// Writes a table that the manifest does not list, with a block for each record, and cuts off its end.

@@ -93,7 +93,7 @@ fn open(disk: LimitedDisk, watermark: Option<LogPosition>, settings: LsmSettings
         may_upgrade: true,
         entropy: 0,
     };
-    let mut lsm = Lsm::recover(disk, settings, Some(safeguards), |_, _| Ok(())).unwrap();
+    let mut lsm = Lsm::recover(disk, settings, safeguards, |_, _| Ok(())).unwrap();
     lsm.count_records(drop).unwrap();
     lsm
 }

@@ -28,7 +28,7 @@ fn recover(disk: MemoryDisk, watermark: LogPosition) -> Lsm<MemoryDisk> {
         may_upgrade: true,
         entropy: 1,
     };
-    Lsm::recover(disk, LOG_ONLY, Some(safeguards), |_, _| Ok(())).unwrap()
+    Lsm::recover(disk, LOG_ONLY, safeguards, |_, _| Ok(())).unwrap()
 }
 
 /// Returns the number of writes that `content` reflects, or `None` if it matches no prefix.
