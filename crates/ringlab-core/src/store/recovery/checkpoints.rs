@@ -201,6 +201,13 @@ impl Recovery {
             && remembered.is_none_or(|known| known.number < latest.number)
             && self.can_journal(cx)
         {
+            // A wiped peer may report a checkpoint before it has learned its earlier count.
+            let known = remembered.unwrap_or_default().gc_checks;
+            let gc_checks = latest.gc_checks.max(known);
+            let latest = Checkpoint {
+                gc_checks,
+                ..latest
+            };
             self.checkpoints.remember_peer(from, latest, out);
             remembered = Some(latest);
         }

@@ -107,6 +107,16 @@ fn a_wipe_does_not_hide_that_an_older_copy_has_missed_a_purge() {
     );
 }
 
+/// The same, but the wiped node crashes before it has stored how many purges it had approved.
+#[test]
+fn witnesses_keep_a_wiped_nodes_count_of_purges() {
+    replay(
+        5_200_008_663,
+        None,
+        &["the disk is empty", "the data is an older copy"],
+    );
+}
+
 /// A put without a context is the first write of a restarted node, whose counter is then low.
 #[test]
 fn a_full_context_keeps_the_actor_of_a_recent_blind_put() {
