@@ -245,10 +245,14 @@ impl Server {
         contents
     }
 
-    /// Exports every key.
+    /// Exports every key, even while the cluster warns of lost writes.
     #[track_caller]
     pub(crate) fn contents(&self) -> Contents {
-        self.exported(&["export"])
+        let output = self.run(&["export"], b"");
+        let errors = String::from_utf8_lossy(&output.stderr);
+        let has_every_key = errors.contains("the backup has all that the cluster holds");
+        assert!(output.status.success() || has_every_key, "{errors}");
+        contents_of(&String::from_utf8(output.stdout).unwrap())
     }
 
     /// Exports whatever can be read in the stopped server's directory.
@@ -259,11 +263,7 @@ impl Server {
 
     #[track_caller]
     pub(crate) fn exported(&self, args: &[&str]) -> Contents {
-        let backup = self.ok(args);
-        let lines = backup.lines().map(|line| line.parse::<Value>().unwrap());
-        lines
-            .filter_map(|line| Some((line["key"].as_str()?.to_owned(), siblings(&line))))
-            .collect()
+        contents_of(&self.ok(args))
     }
 
     /// Waits until no change is in progress and every node is live. Returns the nodes' status.
@@ -354,6 +354,13 @@ impl Http {
             .parse()
             .unwrap()
     }
+}
+
+fn contents_of(backup: &str) -> Contents {
+    let lines = backup.lines().map(|line| line.parse::<Value>().unwrap());
+    lines
+        .filter_map(|line| Some((line["key"].as_str()?.to_owned(), siblings(&line))))
+        .collect()
 }
 
 /// Decodes and sorts the values of an exported record or a 300 response.

@@ -37,7 +37,7 @@ fn a_backup_restores_siblings_and_content_types_in_another_cluster() {
 #[test]
 #[ignore = "needs other servers"]
 fn a_database_on_valkey_advises_no_prefix() {
-    let node = Node::start(&[]);
+    let node = Node::start(&["--appendonly", "yes"]);
     Runtime::new().unwrap().block_on(async {
         let db = Database::connect(node.url()).await.unwrap();
         for (command, key) in [("RPUSH", "queue"), ("SET", "")] {
