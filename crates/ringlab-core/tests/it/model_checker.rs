@@ -142,13 +142,13 @@ fn sloppy() -> Config {
 #[test]
 #[ignore = "long campaign"]
 fn strict_quorums_are_safe() {
-    assert_holds(strict(), 410_390);
+    assert_holds(strict(), 591_732);
 }
 
 #[test]
 #[ignore = "long campaign"]
 fn strict_quorums_are_safe_with_timeouts() {
-    assert_holds(with_deadlines(), 85_737);
+    assert_holds(with_deadlines(), 108_148);
 }
 
 /// A replica and a fallback can acknowledge a write while the other two replicas serve the next
@@ -156,7 +156,7 @@ fn strict_quorums_are_safe_with_timeouts() {
 #[test]
 #[ignore = "long campaign"]
 fn sloppy_reads_are_stale_only_with_fallbacks() {
-    assert_holds(sloppy(), 10_720);
+    assert_holds(sloppy(), 10_965);
 }
 
 #[test]
