@@ -66,7 +66,8 @@ pub(crate) struct Certificates {
 }
 
 impl Gateway {
-    /// Returns the flags that are set although there is no backend.
+    /// Returns the certificate and `--backend-volatile` flags that were given without `--backend`,
+    /// and so have no effect.
     pub(crate) fn unused_flags(&self) -> impl Iterator<Item = &'static str> {
         let volatile = ("--backend-volatile", self.backend_volatile);
         let flags = self.certificates.flags().into_iter().chain([volatile]);

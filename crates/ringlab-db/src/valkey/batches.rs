@@ -49,7 +49,7 @@ pub(super) struct Deadlines {
 
 pub(super) enum Outcome {
     Unsent(Failure),
-    /// The write has been sent, and may yet run.
+    /// The write was sent but no reply came, so the server may have applied it, or may still do so.
     Unanswered(RedisError),
     /// The reply to each of its commands, and the end of its wait.
     Answered(Vec<Value>, Progress),

@@ -25,7 +25,8 @@ pub(super) struct Absence {
 }
 
 impl Absence {
-    /// Records that a connection has just reached another primary.
+    /// Records that the backend's address has again led to a primary other than the one in use.
+    /// Once that has lasted for `ABSENCE_MAX`, the gateway counts as left behind.
     pub(super) fn extend(&mut self) {
         let since = self.since.get_or_insert_with(Instant::now);
         self.is_left_behind = since.elapsed() >= ABSENCE_MAX;

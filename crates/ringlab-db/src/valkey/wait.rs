@@ -155,7 +155,8 @@ impl Progress {
         }
     }
 
-    /// Returns whether to wait again. `connection` has carried the writes to `address`.
+    /// Returns whether to send another `WAIT`, because too few replicas have acknowledged the writes.
+    /// `connection` must be the one on which they were sent to the primary at `address`.
     ///
     /// If the server is no longer the primary, the reply becomes the error `UNBLOCKED`. Most servers end
     /// a wait with that themselves, but a demoted node of a Valkey 9 cluster lets it time out.

@@ -35,7 +35,8 @@ use ringlab_testkit::Node;
 use crate::client::{Response, head};
 use crate::harness::TestServer;
 
-/// Returns the default options, except that they accept a node without an append-only file.
+/// Returns the default options with `volatile` set, so that the gateway accepts a Valkey server
+/// that has no append-only file.
 pub(crate) fn volatile(url: impl Into<String>) -> Options {
     let mut options = Options::new(url);
     options.volatile = true;

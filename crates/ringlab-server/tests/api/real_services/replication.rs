@@ -1,4 +1,5 @@
-//! By default, a write waits for every replica that its shard has or just had.
+//! By default, a write waits for every replica of its shard, including one that has only
+//! recently disconnected.
 
 use std::net::TcpStream;
 use std::sync::atomic::Ordering::SeqCst;

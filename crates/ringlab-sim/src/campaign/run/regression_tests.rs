@@ -127,7 +127,8 @@ fn a_full_context_keeps_the_actor_of_a_recent_blind_put() {
     );
 }
 
-/// The uncovered values must go, whether a read or the next start finds the damage.
+/// Losing a table of deletion markers exposes the deleted values in older tables. The node must
+/// drop those values, whether it finds the damage during a read or at its next start.
 #[test]
 fn corrupt_deletion_markers_bring_no_value_back() {
     for seed in [39, 135, 151, 519, 567, 631] {

@@ -13,7 +13,8 @@ use crate::campaign::workload::{Operation, Size};
 use crate::world::cluster::Startup;
 use crate::world::random::SimRng;
 
-/// With this many other keys, a few deletion markers do not make a node compact its tables.
+/// The number of keys in these variants. It keeps the few deletion markers a small share of a
+/// node's tables, so that they do not trigger a compaction.
 const ROWS: u32 = 48;
 /// The rows that only these variants change.
 const DELETED_ROWS: std::ops::Range<u32> = ROWS - 3..ROWS;
@@ -97,7 +98,7 @@ impl Trial {
         });
     }
 
-    /// Delays the steps at `from` and later by `pause`.
+    /// Inserts a pause at the time `from`: every step from then on happens `pause` later.
     fn pause_steps(&mut self, from: Duration, pause: Duration) {
         for (at, _) in self.steps.iter_mut().filter(|(at, _)| *at >= from) {
             *at += pause;

@@ -369,7 +369,7 @@ fn failed_sync_stops_engine() {
     assert_eq!(lsm.get(&key(0)).unwrap().as_deref(), Some(&record(5)));
 }
 
-/// A read may fail only for now, so opening drops nothing.
+/// A read error may be temporary, so salvage reports it and does not discard the table as corrupt.
 #[test]
 fn failed_read_loses_nothing() {
     let (lsm, state) = settled();
