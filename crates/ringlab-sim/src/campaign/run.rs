@@ -297,8 +297,8 @@ impl<'a> Run<'a> {
                 self.users
                     .submit_replacing(user, operation, &mut self.cluster, &mut self.oracle);
             }
-            TrialAction::Upgrade(node, downtime) => {
-                self.cluster.inject(WorldFault::Upgrade(node));
+            TrialAction::RestartInTurn(node, downtime) => {
+                self.cluster.inject(WorldFault::Crash(node));
                 let restart = self.cluster.now() + downtime;
                 self.ongoing
                     .insert((restart, index), ActiveFault::Down(node));

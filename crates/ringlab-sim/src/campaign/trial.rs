@@ -12,8 +12,6 @@ use std::fmt;
 use std::time::Duration;
 
 use ringlab_core::ring::{NodeId, Spread};
-use ringlab_core::sorted::SortedMap;
-use ringlab_core::store::Level;
 use ringlab_core::store::model::settings::{Setting, Settings, Strictness};
 
 use crate::campaign::checker::Clocks;
@@ -71,9 +69,9 @@ pub(super) enum TrialAction {
     Script(Action),
     /// Queues a put or delete for a user, which supersedes whatever its coordinator reads first.
     Replace(usize, Operation),
-    /// Restarts a node with the latest release after the downtime.
-    Upgrade(NodeId, Duration),
-    /// Requests [`SIBLING_BYTES_LIMIT`], a setting that nodes at level 1 lack.
+    /// Stops a node as part of a rolling restart, and starts it after the downtime.
+    RestartInTurn(NodeId, Duration),
+    /// Sets `sibling-bytes-max` to [`SIBLING_BYTES_LIMIT`].
     LimitSiblingBytes,
     /// Erases a node's disk, and restarts the node after the downtime.
     Refill(NodeIndex, Duration),
@@ -159,7 +157,8 @@ impl Trial {
         trial.add_refills(&mut rng);
         trial.add_restores(&mut rng);
         trial.add_replacing_writes(&mut rng);
-        trial.add_upgrades(&mut rng);
+        trial.add_rolling_restart(&mut rng);
+        trial.add_sibling_bytes_limit(&mut rng);
         trial.add_lost_logs(&mut rng);
         trial.add_filling_disks(&mut rng);
         trial.add_joiners(&mut rng);
@@ -167,8 +166,8 @@ impl Trial {
         trial
     }
 
-    /// Also restores copies that neither the node nor its peers may notice, because they are recent,
-    /// the peers are unreachable or the release is old. The store does not always survive those.
+    /// Also restores copies that neither the node nor its peers may notice, because they are recent
+    /// or the peers are unreachable. The store does not always survive those.
     #[must_use]
     pub const fn with_unsafe_restores(mut self) -> Self {
         self.has_unsafe_restores = true;
@@ -176,8 +175,8 @@ impl Trial {
     }
 
     /// Replaces half of the operations with racing conditional writes and values that expire, and
-    /// adds restarts of all nodes at once. Quorums stay strict and overlapping, and all nodes run the
-    /// latest release. Every fourth seed's trial is like this already.
+    /// adds restarts of all nodes at once. Quorums stay strict and overlapping. Every fourth seed's
+    /// trial is like this already.
     #[must_use]
     pub fn with_conditional_writes(mut self) -> Self {
         if self
@@ -188,7 +187,6 @@ impl Trial {
             return self;
         }
         let mut rng = SimRng::new(self.seed ^ !SALT);
-        self.startup = Startup::latest();
         let settings = &mut self.setup.settings;
         settings.strictness = Strictness::Strict;
         settings.clock_pairs = Settings::DEFAULT.clock_pairs;
@@ -203,7 +201,7 @@ impl Trial {
                 true
             }
             TrialAction::Script(Action::Choose(choice, _)) => keeps_reads_regular(choice),
-            TrialAction::Upgrade(..) => false,
+            TrialAction::RestartInTurn(..) => false,
             _ => true,
         });
         for _ in 0..rng.up_to(3) {
@@ -293,25 +291,20 @@ impl Trial {
         }
     }
 
-    /// Starts a quarter of the clusters at level 1, at level 2 or with both, and upgrades most of their
-    /// nodes.
-    fn add_upgrades(&mut self, rng: &mut SimRng) {
-        let mut old_releases = SortedMap::new();
-        if rng.up_to(3) == 0 {
-            for node in (0..self.setup.nodes).map(NodeId) {
-                let level = match self.seed / 8 % 3 {
-                    0 => Level::V1,
-                    1 => Level::V2,
-                    _ => [Level::V1, Level::V2][node.index() % 2],
-                };
-                old_releases.insert(node, level);
-                if rng.up_to(7) > 0 {
-                    let upgrade = TrialAction::Upgrade(node, self.draw_downtime(rng) / 4);
-                    self.steps.push((self.draw_time(rng), upgrade));
-                }
+    /// Restarts most of the nodes, each at its own time, in a quarter of the clusters.
+    fn add_rolling_restart(&mut self, rng: &mut SimRng) {
+        if rng.up_to(3) > 0 {
+            return;
+        }
+        for node in (0..self.setup.nodes).map(NodeId) {
+            if rng.up_to(7) > 0 {
+                let restart = TrialAction::RestartInTurn(node, self.draw_downtime(rng) / 4);
+                self.steps.push((self.draw_time(rng), restart));
             }
         }
-        self.startup = Startup { old_releases };
+    }
+
+    fn add_sibling_bytes_limit(&mut self, rng: &mut SimRng) {
         if self.setup.mix.huge_one_in > 0 {
             self.steps
                 .push((self.draw_time(rng), TrialAction::LimitSiblingBytes));
@@ -402,9 +395,6 @@ impl fmt::Display for Trial {
             let spread = self.setup.settings.replication.spread;
             write!(f, ", {} zones, spread {spread:?}", self.zones)?;
         }
-        if let Some(lowest) = self.startup.old_releases.values().min() {
-            write!(f, ", starting at level {lowest}")?;
-        }
         if self.has_widespread_damage {
             f.write_str(", damage to several nodes")?;
         }
@@ -423,8 +413,8 @@ impl fmt::Display for TrialAction {
         match self {
             Self::Script(action) => action.fmt(f),
             Self::Replace(user, operation) => write!(f, "user {user}, in one request: {operation}"),
-            Self::Upgrade(NodeId(node), downtime) => {
-                write!(f, "upgrade node {node}, restart after {downtime:?}")
+            Self::RestartInTurn(NodeId(node), downtime) => {
+                write!(f, "stop node {node}, restart after {downtime:?}")
             }
             Self::LimitSiblingBytes => {
                 write!(f, "operator: sibling-bytes-max {SIBLING_BYTES_LIMIT}")

@@ -133,9 +133,6 @@ pub enum Refusal {
     /// could be checked against an outdated value.
     #[error("conditional writes need strict quorums with R + W > N")]
     ConditionUnsupported,
-    /// A member runs a release that cannot store deadlines.
-    #[error("a node runs a release without expiry")]
-    ExpiryUnsupported,
     /// The key has a write with this later token. The [`Sequencer`](crate::store::Sequencer) has the
     /// refused write sent again, unless it has already failed.
     #[error("a later write of the key arrived first")]
@@ -156,4 +153,7 @@ pub enum Refusal {
     /// one. The [`Sequencer`](crate::store::Sequencer) runs it again, alone.
     #[error("the coordinator cannot order concurrent writes to the key")]
     Unordered,
+    /// A member runs a release that cannot store deadlines.
+    #[error("a node runs a release without expiry")]
+    ExpiryUnsupported,
 }

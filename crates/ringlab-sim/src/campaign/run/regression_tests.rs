@@ -278,21 +278,6 @@ fn repeated_takeovers_finish_a_change_that_has_ended() {
     );
 }
 
-/// The copy lacks a write from level 1, and the node has written nothing since its upgrade.
-#[test]
-fn peers_notice_a_copy_from_before_an_upgrade() {
-    replay(
-        1_229_537_632,
-        Some("77-79,93,95-97,101,107-108,114-115,160"),
-        &[
-            "back up the node",
-            "upgrade node 0",
-            "node 0 loses its data",
-            r#"node 0: DataLost { cause: "the data is an older copy"#,
-        ],
-    );
-}
-
 /// A file of the values that the restored node no longer owns does not fit on its disk.
 #[test]
 #[cfg_attr(not(target_family = "wasm"), ignore = "slow")]

@@ -10,8 +10,6 @@ use std::cell::RefCell;
 use std::ops::Range;
 use std::rc::Rc;
 
-use ringlab_core::store::{Level, PeerMessage};
-
 use super::*;
 use crate::campaign::history_checker::check_history;
 use crate::campaign::injected_bug::InjectedBug;
@@ -147,42 +145,6 @@ fn catches_values_that_expire_at_the_wrong_time() {
     };
     assert!(is_caught("expired early", fast_clock));
     assert!(is_caught("should have expired", fast_clock));
-}
-
-/// A level 1 peer can decode a message if it has the bytes of one built from the frozen types.
-#[test]
-fn old_releases_receive_only_frames_of_their_level() {
-    let encode = |message: PeerMessage| postcard::to_stdvec(&message).unwrap();
-    let trial = (0..)
-        .map(Trial::from_seed)
-        .find(|trial| trial.to_string().contains("level 1"));
-    let trial = trial.unwrap().with_conditional_writes();
-    let mut run = Run::new(&trial, None);
-    let sent = Rc::new(RefCell::new(Vec::new()));
-    run.checkers.push(Box::new(Recorder(sent.clone())));
-    assert_eq!(run.execute(&Keep::All).violations, []);
-    let (mut adapted, mut withheld) = (0, 0);
-    for message in sent.take() {
-        let Some(old) = message.clone().for_level(Level::V1) else {
-            withheld += 1;
-            continue;
-        };
-        let frozen = PeerMessage::from(old.clone().into_v1().unwrap());
-        assert_eq!(encode(old.clone()), encode(frozen), "{message:?}");
-        assert!(!format!("{old:?}").contains("\" until "), "{old:?}");
-        adapted += 1;
-    }
-    assert!(adapted > 0 && withheld > 0, "{adapted} and {withheld}");
-}
-
-struct Recorder(Rc<RefCell<Vec<PeerMessage>>>);
-
-impl Invariant for Recorder {
-    fn observe(&mut self, observation: &Observed, _: &CheckContext<'_>, _: &mut Violations) {
-        if let Observed::Sent(_, _, message) = observation {
-            self.0.borrow_mut().push(message.clone());
-        }
-    }
 }
 
 /// Counts the requests that begin together with another, and those that begin during a disk's task.

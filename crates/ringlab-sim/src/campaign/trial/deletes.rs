@@ -10,7 +10,6 @@ use crate::campaign::fault::{Fault, NodeIndex};
 use crate::campaign::script::{Action, Choice};
 use crate::campaign::workload::api::Restart;
 use crate::campaign::workload::{Operation, Size};
-use crate::world::cluster::Startup;
 use crate::world::random::SimRng;
 
 /// The number of keys in these variants. It keeps the few deletion markers a small share of a
@@ -88,12 +87,11 @@ impl Trial {
     }
 
     fn drop_changes_of(&mut self, setting: Setting) {
-        self.startup = Startup::latest();
         self.steps.retain(|(_, action)| match action {
             TrialAction::Script(Action::Choose(Choice(values), _)) => {
                 values.iter().all(|&(other, _)| other != setting)
             }
-            TrialAction::Upgrade(..) => false,
+            TrialAction::RestartInTurn(..) => false,
             _ => true,
         });
     }

@@ -9,7 +9,6 @@ use super::{SALT, SMALL_MEMTABLE_BYTES, Trial, TrialAction, draw_log_loss, draw_
 use crate::campaign::fault::{Fault, NodeIndex};
 use crate::campaign::script::{Action, Choice, MembershipAction};
 use crate::campaign::workload::{Operation, Size};
-use crate::world::cluster::Startup;
 use crate::world::disk::ReadOutage;
 use crate::world::random::SimRng;
 
@@ -162,10 +161,9 @@ impl Trial {
         self
     }
 
-    /// Runs the latest release on every node, and drops the disk faults that a node may not notice
+    /// Drops the rolling restart, the disk faults that a node may not notice,
     /// and the changes to settings that are not allowed.
     fn keep_noticeable_faults(&mut self, is_allowed: impl Fn(Setting) -> bool) {
-        self.startup = Startup::latest();
         self.steps.retain(|(_, action)| match action {
             TrialAction::Script(Action::Fault(fault, _)) => {
                 matches!(fault, Fault::Wipe(_)) || fault.data_loss_target().is_none()
@@ -173,7 +171,7 @@ impl Trial {
             TrialAction::Script(Action::Choose(Choice(values), _)) => {
                 values.iter().all(|&(setting, _)| is_allowed(setting))
             }
-            TrialAction::Upgrade(..) => false,
+            TrialAction::RestartInTurn(..) => false,
             _ => true,
         });
     }

@@ -6,10 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::client::{Client, ClientEffect, ClientRequest, Retries};
+use ringlab_core::store::client::{Client, ClientAction, ClientInput, Retries};
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::protocol::message::{
-    Answer, Certainty, Command, Options, Outcome, RequestId, RequestKind,
+use ringlab_core::store::protocol::{
+    Answer, Command, Outcome, Refusal, Request, RequestId, RequestKind,
 };
 use ringlab_core::time::Instant;
 
@@ -47,7 +47,7 @@ struct Known {
 #[derive(Clone, Debug)]
 struct ActiveOperation {
     began: Instant,
-    request: ClientRequest,
+    command: Command,
     /// The unique name of the value to write, for a put.
     name: Option<String>,
     what: OperationData,
@@ -66,8 +66,7 @@ pub(super) enum Action {
     Send {
         to: NodeId,
         id: RequestId,
-        command: Command,
-        options: Options,
+        request: Request,
         read: Writes,
     },
     /// Abandon a request that timed out.
@@ -142,57 +141,56 @@ impl ManagedClient {
         let key = operation.key();
         let mut name = None;
         let request = match operation {
-            Operation::Delete(_) => ClientRequest::Delete(key),
+            Operation::Delete(_) => Request::delete(key),
             Operation::Put(_, size) | Operation::Modify(_, size) => {
                 self.written += 1;
                 let value_name = format!("{}.{}", self.number, self.written);
                 let value = make_value(&value_name, size);
                 name = Some(value_name);
-                ClientRequest::Put(key, value)
+                Request::put(key, value)
             }
-            _ => ClientRequest::Get(key),
+            _ => Request::get(key),
         };
         self.active = Some(ActiveOperation {
             began: now,
-            request: request.clone(),
+            command: request.command().clone(),
             name,
             what: OperationData::Read(Vec::new()),
             writes: 0,
         });
         self.requests += 1;
         let number = REQUEST_NUMBER_OFFSET + self.requests;
-        let mut effects = Vec::new();
-        self.client.set_options(random_options(&mut self.rng));
-        self.client.set_coordinators(coordinators.iter().copied());
-        self.client
-            .submit(&mut self.rng, number, request, &mut effects);
-        self.apply_effects(effects, now)
+        let request = request.with_options(random_options(&mut self.rng));
+        let input = ClientInput::SubmitWithCachedContext { number, request };
+        let action = self.step(coordinators, input);
+        Vec::from_iter(self.apply(action, now))
     }
 
-    /// Handles a response that covers the writes in `read`.
+    /// Handles a response that covers the writes in `read`, or `None` for a timeout.
     pub(super) fn handle_response(
         &mut self,
         id: RequestId,
-        outcome: &Outcome,
+        outcome: Option<&Outcome>,
         read: Writes,
         coordinators: &[NodeId],
         now: Instant,
     ) -> Vec<Action> {
-        let mut effects = Vec::new();
-        self.client.set_coordinators(coordinators.iter().copied());
-        self.client
-            .handle_reply(&mut self.rng, id, outcome.clone(), &mut effects);
+        let input = ClientInput::Reply {
+            id,
+            outcome: outcome.cloned(),
+        };
+        let action = self.step(coordinators, input);
         // The client accepted the response if it finished or moved to the next leg instead of
         // retrying.
-        let is_accepted = effects.iter().any(|effect| match effect {
-            ClientEffect::Answer { .. } => true,
-            ClientEffect::Request { id: next, .. } => next.leg == id.leg + 1,
-            ClientEffect::Wait { .. } => false,
-        });
-        if is_accepted {
+        let is_accepted = match &action {
+            Some(ClientAction::Finish { .. }) => true,
+            Some(ClientAction::Send { id: next, .. }) => next.leg == id.leg + 1,
+            _ => false,
+        };
+        if is_accepted && let Some(outcome) = outcome {
             self.update_known(outcome, read);
         }
-        self.apply_effects(effects, now)
+        Vec::from_iter(self.apply(action, now))
     }
 
     /// Fires all timers that are due at `now`.
@@ -202,17 +200,14 @@ impl ManagedClient {
             self.timers.remove(&(at, timer));
             match timer {
                 Timer::Retry(number) => {
-                    let mut effects = Vec::new();
-                    self.client.set_coordinators(coordinators.iter().copied());
-                    self.client
-                        .handle_backoff_elapsed(&mut self.rng, number, &mut effects);
-                    actions.extend(self.apply_effects(effects, now));
+                    let action = self.step(coordinators, ClientInput::BackoffElapsed { number });
+                    actions.extend(self.apply(action, now));
                 }
                 Timer::Timeout(id) if self.awaits(id) => {
                     actions.push(Action::GiveUp(id));
                     actions.extend(self.handle_response(
                         id,
-                        &Outcome::NoAnswer,
+                        None,
                         Writes::default(),
                         coordinators,
                         now,
@@ -228,14 +223,14 @@ impl ManagedClient {
         let Some(active) = &mut self.active else {
             return;
         };
-        let key = active.request.key();
+        let key = active.command.key();
         match outcome {
             Outcome::Values(answer) => {
                 if let OperationData::Read(values) = &mut active.what {
                     *values = value_names(answer).into_iter().collect();
                 }
                 // A put replaces no siblings that only its own read has found.
-                let is_put = matches!(active.request, ClientRequest::Put(..));
+                let is_put = active.command.kind() == RequestKind::Put;
                 let known = match is_put && answer.siblings.values().count() > 1 {
                     true => Known::default(),
                     false => Known::new(answer, read),
@@ -245,44 +240,41 @@ impl ManagedClient {
             Outcome::Stored(answer) if answer.siblings.versions().len() == 1 => {
                 self.known.insert(key.clone(), Known::new(answer, read));
             }
-            Outcome::Stored(_)
-            | Outcome::QuorumUnreachable { .. }
-            | Outcome::Refused(_)
-            | Outcome::NoAnswer => {}
+            _ => {}
         }
     }
 
-    fn apply_effects(&mut self, effects: Vec<ClientEffect>, now: Instant) -> Vec<Action> {
-        let actions = effects.into_iter().filter_map(|effect| match effect {
-            ClientEffect::Request {
+    fn step(&mut self, coordinators: &[NodeId], input: ClientInput) -> Option<ClientAction> {
+        self.client.set_coordinators(coordinators.iter().copied());
+        self.client.step(&mut self.rng, input)
+    }
+
+    fn apply(&mut self, action: Option<ClientAction>, now: Instant) -> Option<Action> {
+        match action? {
+            ClientAction::Send {
                 to,
                 id,
-                command,
-                options,
-                patience: timeout,
+                request,
+                timeout,
             } => {
                 self.timers.insert((now + timeout, Timer::Timeout(id)));
-                let read = self.record_command(&command);
+                let read = self.record_command(request.command());
                 Some(Action::Send {
                     to,
                     id,
-                    command,
-                    options,
+                    request,
                     read,
                 })
             }
-            ClientEffect::Wait {
-                number,
-                span: delay,
-            } => {
+            ClientAction::Wait { number, delay } => {
                 self.timers.insert((now + delay, Timer::Retry(number)));
                 None
             }
-            ClientEffect::Answer { outcome, .. } => {
-                self.complete(&outcome, now).map(Action::Complete)
+            ClientAction::Finish { outcome, .. } => {
+                self.complete(outcome.as_ref(), now).map(Action::Complete)
             }
-        });
-        actions.collect()
+            _ => None,
+        }
     }
 
     /// Records an outgoing command and returns the writes that its context covers.
@@ -303,22 +295,26 @@ impl ManagedClient {
         known.writes
     }
 
-    fn complete(&mut self, outcome: &Outcome, now: Instant) -> Option<OperationRecord> {
+    fn complete(&mut self, outcome: Option<&Outcome>, now: Instant) -> Option<OperationRecord> {
         let active = self.active.take()?;
-        let kind = match active.what {
-            OperationData::Read(_) => RequestKind::Get,
-            _ => RequestKind::Put,
-        };
-        let end = match (outcome.certainty(kind), kind) {
-            (Certainty::Acknowledged, _) => OperationStatus::Done,
-            (Certainty::Failed, RequestKind::Put) => OperationStatus::Refused,
-            (Certainty::Failed | Certainty::Unknown, _) => OperationStatus::Unknown,
+        let is_write = !matches!(active.what, OperationData::Read(_));
+        let end = match outcome {
+            Some(Outcome::Stored(_) | Outcome::Values(_)) => OperationStatus::Done,
+            // These refusals can hit a duplicate whose original is still in flight, or was stored by
+            // a replica that has since crashed.
+            Some(Outcome::Refused(
+                Refusal::RepeatedId
+                | Refusal::TooManySiblings { .. }
+                | Refusal::SiblingsTooLarge { .. },
+            )) => OperationStatus::Unknown,
+            Some(Outcome::Refused(_)) if is_write => OperationStatus::Refused,
+            _ => OperationStatus::Unknown,
         };
         Some(OperationRecord {
             began: active.began.0,
             ended: now.0,
             user: self.number,
-            key: String::from_utf8_lossy(active.request.key().bytes()).into_owned(),
+            key: String::from_utf8_lossy(active.command.key().bytes()).into_owned(),
             what: active.what,
             writes: active.writes,
             end,

@@ -143,10 +143,7 @@ impl Users {
         };
         let is_recipient = |client: &&mut ManagedClient| client.awaits(id);
         if let Some(client) = self.client.as_mut().filter(is_recipient) {
-            // The library's client takes the released type.
-            let outcome = outcome.map_or(message::Outcome::NoAnswer, |reply| reply.clone().into());
-            let next =
-                client.handle_response(id, &outcome, read, &node_ids(cluster), cluster.now());
+            let next = client.handle_response(id, outcome, read, &node_ids(cluster), cluster.now());
             return self.apply_client_actions(next, cluster, oracle);
         }
         let is_waiting = |user: &User| user.active.as_ref().is_some_and(|active| active.id == id);
@@ -242,13 +239,13 @@ impl Users {
                 Action::Send {
                     to,
                     id,
-                    command,
-                    options,
+                    request,
                     read,
                 } => {
+                    let command = request.command();
                     let target = (command.key(), command.kind());
                     oracle.record_request(id, (self.count(), cluster.now()), target, &read);
-                    cluster.request_with(options, to, id, command);
+                    cluster.send_direct(to, id, request);
                 }
                 Action::GiveUp(id) => cluster.abandon_request(id),
                 Action::Complete(operation) => {
