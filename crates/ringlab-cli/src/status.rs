@@ -11,7 +11,7 @@ use clap::Args;
 use indicatif::HumanBytes;
 use ringlab_client::http::{Client, Method};
 use ringlab_client::{
-    ApiError, ChangeStatus, Health, NodeRelease, NodeStatus, Status, StatusResponse, StoreStatus,
+    ApiError, ChangeStatus, Health, NodeRelease, NodeStatus, Status, StoreStatus,
 };
 use serde::Deserialize;
 use serde_json::Value;
@@ -29,17 +29,12 @@ pub(crate) struct Show;
 impl ClientCommand for Show {
     fn run(self, client: &Client, output: Output) -> Result<()> {
         let document = fetch(client)?;
-        let response = StatusResponse::deserialize(&document)?;
-        let lines = match response.status {
+        let lines = match StoreStatus::deserialize(&document)? {
             StoreStatus::Ringlab(status) => {
                 let health = client.request(Method::GET, "/v1/admin/health").fetch()?;
-                lines(&status, &response.releases, &health)
+                lines(&status, &health)
             }
-            StoreStatus::Valkey(status) => {
-                let mut lines = valkey::lines(&status, &response.write_refusals);
-                lines.extend(warning_lines(&response.gateway_warnings));
-                lines
-            }
+            StoreStatus::Valkey(status) => valkey::lines(&status),
         };
         output.print(&document, &lines)
     }
@@ -52,7 +47,7 @@ pub(crate) fn check_applied(status: &Status, layout: u64) -> Result<()> {
     Ok(())
 }
 
-fn lines(status: &Status, releases: &[NodeRelease], health: &Health) -> Vec<String> {
+fn lines(status: &Status, health: &Health) -> Vec<String> {
     let (cluster, layout) = (&status.cluster, status.layout);
     let Health { n, r, w, .. } = health;
     let ready = if health.ready { "ready" } else { "not ready" };
@@ -66,7 +61,7 @@ fn lines(status: &Status, releases: &[NodeRelease], health: &Health) -> Vec<Stri
         "REPAIRED", address,
     ];
     lines.extend(table(header, status.nodes.iter().map(row)));
-    lines.extend(release_lines(releases));
+    lines.extend(release_lines(&status.releases));
     lines.extend(
         status
             .standby

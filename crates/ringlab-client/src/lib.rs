@@ -34,8 +34,8 @@ pub use overview::{
 };
 pub use settings::{SettingEntry, SettingList};
 pub use status::{
-    ChangeStatus, NodeCondition, NodeRelease, NodeStatus, RepairStatus, Status, StatusResponse,
-    StoreStatus, ValkeyNode, ValkeyStatus,
+    ChangeStatus, NodeCondition, NodeRelease, NodeStatus, RepairStatus, Status, StoreStatus,
+    ValkeyNode, ValkeyStatus,
 };
 pub use touch::{TouchRequest, Touched};
 pub use watch::{KeyChange, KeyChanges, WatchRequest, WatchedKey};

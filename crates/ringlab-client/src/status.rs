@@ -16,72 +16,14 @@ pub enum StoreStatus {
     Valkey(ValkeyStatus),
 }
 
-/// The whole response, with the fields that [`StoreStatus`] lacks.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(from = "StatusFields")]
-#[non_exhaustive]
-pub struct StatusResponse {
-    /// The status of the backend.
-    #[serde(flatten)]
-    pub status: StoreStatus,
-    /// The release of each Ringlab node that has been reached.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub releases: Vec<NodeRelease>,
-    /// For each Valkey primary that answers but refuses writes, its address, the cause and the remedy.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub write_refusals: Vec<String>,
-    /// A gateway's own problems, each with its remedy. JSON calls them `warnings`, like
-    /// [those of Ringlab's nodes](Status::warnings).
-    #[serde(rename = "warnings", skip_serializing_if = "Vec::is_empty")]
-    pub gateway_warnings: Vec<String>,
-}
-
-/// A [`StatusResponse`] as it is parsed, before its `warnings` are assigned to a backend.
-#[derive(Deserialize)]
-struct StatusFields {
-    #[serde(flatten)]
-    status: StoreStatus,
-    #[serde(default)]
-    releases: Vec<NodeRelease>,
-    #[serde(default)]
-    write_refusals: Vec<String>,
-    #[serde(default)]
-    warnings: Vec<String>,
-}
-
-impl From<StatusFields> for StatusResponse {
-    fn from(fields: StatusFields) -> Self {
-        let mut response = Self {
-            releases: fields.releases,
-            write_refusals: fields.write_refusals,
-            ..fields.status.into()
-        };
-        match &mut response.status {
-            StoreStatus::Ringlab(status) => status.warnings = fields.warnings,
-            StoreStatus::Valkey(_) => response.gateway_warnings = fields.warnings,
-        }
-        response
-    }
-}
-
-impl From<StoreStatus> for StatusResponse {
-    fn from(status: StoreStatus) -> Self {
-        Self {
-            status,
-            releases: Vec::new(),
-            write_refusals: Vec::new(),
-            gateway_warnings: Vec::new(),
-        }
-    }
-}
-
 /// The program that a node runs, or ran when it was last reached.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct NodeRelease {
     /// The node's id.
     pub node: u32,
-    /// The program's version, or null if it is below protocol level 3 and does not report it.
+    /// The program's version, or null if it is older than 0.2.0 and does not report it.
     pub version: Option<String>,
     /// Its highest protocol level.
     pub level: u8,
@@ -133,6 +75,9 @@ pub struct Status {
     /// Problems that belong to no member, each with its remedy.
     #[serde(default)]
     pub warnings: Vec<String>,
+    /// The release of each node that has been reached. Only `GET /v1/admin/status` lists them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub releases: Vec<NodeRelease>,
 }
 
 /// One member of a cluster.
@@ -257,6 +202,13 @@ pub struct ValkeyStatus {
     pub ready: bool,
     /// The nodes, by address. Without a cluster, only the primary is listed.
     pub nodes: Vec<ValkeyNode>,
+    /// For each primary that answers but refuses writes, its address, the cause and the remedy. Only
+    /// `GET /v1/admin/status` lists them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub write_refusals: Vec<String>,
+    /// The gateway's own problems, each with its remedy. Only `GET /v1/admin/status` lists them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 impl ValkeyStatus {

@@ -2,7 +2,7 @@
 
 #![cfg(test)]
 
-use ringlab_client::{NodeCondition, Overview, Status, StatusResponse, StoreStatus};
+use ringlab_client::{NodeCondition, Overview, Status, StoreStatus};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -55,12 +55,12 @@ fn a_status_keeps_the_warnings_of_either_backend() {
     for text in RELEASED {
         let mut document = text.parse::<Value>().unwrap()["status"].take();
         document["warnings"] = json!(["look"]);
-        let response = StatusResponse::deserialize(&document).unwrap();
-        match &response.status {
+        let status = StoreStatus::deserialize(&document).unwrap();
+        match &status {
             StoreStatus::Ringlab(status) => assert_eq!(status.warnings, ["look"]),
-            StoreStatus::Valkey(_) => assert_eq!(response.gateway_warnings, ["look"]),
+            StoreStatus::Valkey(status) => assert_eq!(status.warnings, ["look"]),
         }
-        let written = serde_json::to_string(&response).unwrap();
+        let written = serde_json::to_string(&status).unwrap();
         assert_eq!(written.matches(r#""warnings":["look"]"#).count(), 1);
     }
 }

@@ -75,7 +75,7 @@ impl Store {
         match self {
             Self::Ringlab(cluster) => StoreStatus::Ringlab(cluster.status()),
             #[cfg(feature = "valkey")]
-            Self::Valkey(gateway) => StoreStatus::Valkey(gateway.topology().status()),
+            Self::Valkey(gateway) => StoreStatus::Valkey(gateway.status()),
         }
     }
 

@@ -3,10 +3,11 @@
 use indicatif::HumanBytes;
 use ringlab_client::{ValkeyNode, ValkeyStatus};
 
+use super::warning_lines;
 use crate::output::table;
 
-pub(super) fn lines(status: &ValkeyStatus, write_refusals: &[String]) -> Vec<String> {
-    let ready = match (status.ready, write_refusals) {
+pub(super) fn lines(status: &ValkeyStatus) -> Vec<String> {
+    let ready = match (status.ready, status.write_refusals.as_slice()) {
         (true, []) => "ready",
         (true, _) => "ready for reads, but refusing writes",
         (false, _) => "not ready",
@@ -19,7 +20,8 @@ pub(super) fn lines(status: &ValkeyStatus, write_refusals: &[String]) -> Vec<Str
     ));
     let problem = |node: &ValkeyNode| Some(format!("{}: {}", node.address, node.problem.as_ref()?));
     lines.extend(status.nodes.iter().filter_map(problem));
-    lines.extend_from_slice(write_refusals);
+    lines.extend_from_slice(&status.write_refusals);
+    lines.extend(warning_lines(&status.warnings));
     lines
 }
 

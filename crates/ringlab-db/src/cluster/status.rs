@@ -42,6 +42,7 @@ impl Cluster {
             departing: self.departing(&view).iter().map(|id| id.0).collect(),
             warnings: self.warnings(&view),
             change: view.change().map(|change| change_status(&view, change)),
+            releases: Vec::new(),
         }
     }
 

@@ -2,7 +2,7 @@
 
 use futures_util::future::join_all;
 use redis::{RedisResult, cmd, pipe};
-use ringlab_client::{Migration, SlotOverview};
+use ringlab_client::{Migration, SlotOverview, ValkeyStatus};
 
 use super::scan::check_ready;
 use super::survey::measure;
@@ -12,6 +12,11 @@ use crate::api_error::ApiResult;
 use crate::backend::KeySizes;
 
 impl Gateway {
+    /// Returns the nodes as they were last surveyed, without write refusals or warnings.
+    pub fn status(&self) -> ValkeyStatus {
+        self.topology().status()
+    }
+
     pub async fn overview(&self) -> SlotOverview {
         let topology = self.topology();
         let sources = topology

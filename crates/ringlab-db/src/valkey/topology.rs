@@ -114,6 +114,8 @@ impl Topology {
             clustered: self.clustered,
             ready: self.serves_all_keys(),
             nodes: self.nodes.iter().map(node).collect(),
+            write_refusals: Vec::new(),
+            warnings: Vec::new(),
         }
     }
 

@@ -8,9 +8,7 @@ use axum::body::Body;
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, Uri};
-use ringlab_client::{
-    NewNode, NodeUpdate, Plan, Progress, SettingList, Status, StatusResponse, StoreStatus,
-};
+use ringlab_client::{NewNode, NodeUpdate, Plan, Progress, SettingList, Status, StoreStatus};
 use ringlab_core::ring::NodeId;
 use ringlab_db::cluster::{ChangeOptions, Edit, explain_setting, parse_setting};
 use ringlab_db::store::Store;
@@ -61,27 +59,26 @@ pub(super) fn routes() -> Routes {
 }
 
 /// Show the nodes and the change in progress
-///
-/// For Ringlab's own nodes, `releases` also lists the `node`, `version` and protocol `level` of each
-/// that has been reached. The version is null below level 3. A gateway adds `write_refusals` and
-/// `warnings` while it has any.
 #[utoipa::path(
     get, path = "/v1/admin/status", tag = "admin",
     responses((status = 200, description = "The status", body = StoreStatus)),
 )]
-async fn status(State(app): AppState) -> Json<StatusResponse> {
-    if let Ok(cluster) = app.store.cluster() {
-        cluster.refresh().await;
-    }
-    let mut response = StatusResponse::from(app.store.status());
-    match &app.store {
-        Store::Ringlab(cluster) => response.releases = cluster.releases(),
-        Store::Valkey(gateway) => {
-            response.write_refusals = gateway.write_refusals().await;
-            response.gateway_warnings = gateway.warnings();
+async fn status(State(app): AppState) -> Json<StoreStatus> {
+    Json(match &app.store {
+        Store::Ringlab(cluster) => {
+            cluster.refresh().await;
+            StoreStatus::Ringlab(Status {
+                releases: cluster.releases(),
+                ..cluster.status()
+            })
         }
-    }
-    Json(response)
+        Store::Valkey(gateway) => {
+            let mut status = gateway.status();
+            status.write_refusals = gateway.write_refusals().await;
+            status.warnings = gateway.warnings();
+            StoreStatus::Valkey(status)
+        }
+    })
 }
 
 /// Add a node

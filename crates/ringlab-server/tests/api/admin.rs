@@ -6,6 +6,7 @@ use std::{fs, thread};
 use serde_json::json;
 
 use crate::harness::{TestServer, read_files, replace_files};
+use crate::schema::described_status;
 
 #[test]
 fn no_request_fails_while_the_membership_changes() {
@@ -153,7 +154,7 @@ fn a_blocked_change_names_its_node_and_can_be_cancelled() {
                 .unwrap()
                 .contains(&json!(dead))
         });
-        assert!(server.status()["change"]["remedy"].is_string());
+        assert!(described_status(&server)["change"]["remedy"].is_string());
         server.call("DELETE /v1/admin/change?wait=80").assert(200);
         assert_eq!(server.nodes("weight"), [1.0; 3]);
         assert_eq!(server.status()["last_cancelled"], 2);

@@ -4,6 +4,7 @@
 
 mod client;
 mod harness;
+mod schema;
 
 mod contract;
 mod keys;

@@ -10,6 +10,7 @@ use serde_json::json;
 use super::relay::Relay;
 use super::{primary_and_replica, put_if, with_replica};
 use crate::harness::TestServer;
+use crate::schema::described_status;
 
 const ADVICE: &str = "restart this gateway";
 /// Longer than the gateway's timeout for a read, and than its interval between checks of the address.
@@ -45,6 +46,7 @@ fn the_status_the_metric_and_refused_writes_say_that_the_address_has_moved() {
     await_warnings(&server, 0);
     relay.target.store(restored.port, SeqCst);
     await_warnings(&server, 1);
+    assert!(described_status(&server)["warnings"].is_array());
     server.call("GET /readyz").assert(200);
 
     let unmet = put_if(&server, "a", "If-None-Match: *", "2");

@@ -11,6 +11,7 @@ use super::acl::{assert_nothing_denied, create_documented_user};
 use super::{gateway, put_if, volatile};
 use crate::contract;
 use crate::harness::TestServer;
+use crate::schema::described_status;
 
 #[test]
 #[ignore = "needs other servers"]
@@ -51,7 +52,7 @@ fn refuses_what_valkey_cannot_offer() {
         ("maxmemory", "raise maxmemory"),
     ] {
         node.run(("CONFIG", "SET", setting, 1));
-        let refusals = server.status()["write_refusals"].to_string();
+        let refusals = described_status(&server)["write_refusals"].to_string();
         assert!(refusals.contains(remedy), "{refusals}");
         node.run(("CONFIG", "SET", setting, 0));
     }
