@@ -224,14 +224,12 @@ impl Network {
     /// Tells the local node of a peer, whose clock the next poll will read.
     fn introduce(&self, link: &Link) {
         let (peer, unix_time) = (link.contact.id, None);
-        self.report_level(peer, link.level());
+        self.tell_node(if link.was_reached() {
+            connected(peer)
+        } else {
+            Input::PeerUnreached(peer)
+        });
         self.tell_node(Input::PeerClock { peer, unix_time });
-    }
-
-    /// Tells the local node which level a peer has, or that it has not been reached.
-    fn report_level(&self, peer: NodeId, level: Option<Level>) {
-        let unreached = Input::PeerUnreached(peer);
-        self.tell_node(level.map_or(unreached, |level| Input::PeerLevel { peer, level }));
     }
 
     fn tell_node(&self, input: Input) {
@@ -292,6 +290,11 @@ impl Transport for Network {
     fn detach(&self, _node: NodeId) {
         *lock(&self.mailbox) = None;
     }
+}
+
+fn connected(peer: NodeId) -> Input {
+    let level = Level::LATEST;
+    Input::PeerLevel { peer, level }
 }
 
 async fn until(mut stopping: watch::Receiver<()>, task: impl Future<Output = ()>) {

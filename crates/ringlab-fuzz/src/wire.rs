@@ -1,6 +1,5 @@
 //! The decoder of the frames that peers exchange.
 
-use ringlab_core::store::Level;
 use ringlab_wire::Packet;
 
 use crate::INPUT_BYTES_MAX;
@@ -34,9 +33,6 @@ fn check(stream: &[u8]) -> Option<usize> {
 }
 
 fn encode(frame: Packet) -> Vec<u8> {
-    let frame = frame
-        .for_level(Level::LATEST)
-        .expect("the level is the latest");
     let mut bytes = Vec::new();
     frame.encode(&mut bytes).expect("the frame is small");
     bytes

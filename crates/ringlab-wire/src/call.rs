@@ -7,7 +7,6 @@ use std::sync::Arc;
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
-use ringlab_core::store::Level;
 use ringlab_core::store::model::config::{ConfigChange, VersionedConfig};
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
@@ -21,8 +20,9 @@ use crate::Contact;
 /// A request to another process.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Request {
-    /// Asks for a report, and identifies the layout in the previous one.
-    Report(Option<(Stage, Option<Lead>)>),
+    /// Replaced by [`Call::Report`](crate::Call::Report). A 1.x process may still send it just as it
+    /// connects, and polls again if it is refused.
+    RetiredReport(Option<(Stage, Option<Lead>)>),
     /// Asks for part of a listing.
     Slice(SliceRequest),
     /// Offers the process at this address as a future node.
@@ -33,9 +33,9 @@ pub enum Request {
     Assign(NodeId, Vec<Contact>),
     /// An operator's request, which the receiver carries out itself.
     Admin(AdminRequest),
-    /// Level 2: asks which process this is, and what it knows of the cluster.
+    /// Asks which process this is, and what it knows of the cluster.
     Discover,
-    /// Level 2: asks the receiver to send no more messages to this run of a node. It answers once the
+    /// Asks the receiver to send no more messages to this run of a node. It answers once the
     /// earlier ones have arrived.
     Stopping(Contact),
 }
@@ -51,9 +51,9 @@ pub enum AdminRequest {
     Settings(ConfigChange),
     /// Gives up a node's unrecoverable data.
     AcceptLoss(NodeId),
-    /// Level 2: starts reclaiming a node's dead space.
+    /// Starts reclaiming a node's dead space.
     Compact(NodeId),
-    /// Level 2: starts a repair on a node.
+    /// Starts a repair on a node.
     Repair(NodeId),
 }
 
@@ -77,8 +77,8 @@ pub enum Response {
     Done,
     /// The error, as JSON.
     Failed(String),
-    /// The state of the process.
-    Report(Box<PeerReport>),
+    /// Never sent. It keeps the positions of the later variants.
+    RetiredReport,
     /// Part of a listing, or `None` if the node cannot supply it.
     Slice(Option<Slice>),
     /// The members, for a standby to turn to if this one fails.
@@ -91,9 +91,9 @@ pub enum Response {
     Moving(u64, Placement),
     /// The change that was asked to roll back.
     Cancelling(Arc<Change>),
-    /// Level 2: a report, and the details that belong in it.
-    DetailedReport(Box<PeerReport>, #[serde(with = "json")] Details),
-    /// Level 2: the answer to [`Request::Discover`].
+    /// Never sent. It keeps the position of the next variant.
+    RetiredDetailedReport,
+    /// The answer to [`Request::Discover`].
     Discovery(#[serde(with = "json")] Discovery),
 }
 
@@ -107,43 +107,6 @@ pub struct Discovery {
     pub founders: Option<Vec<String>>,
     /// The members, if it runs one.
     pub members: Vec<Contact>,
-}
-
-impl Request {
-    /// Returns the lowest level that understands the request.
-    #[must_use]
-    pub fn level(&self) -> Level {
-        match self {
-            Self::Admin(AdminRequest::Settings(values)) => {
-                let levels = values.iter().map(|(parameter, _)| parameter.level());
-                levels.fold(Level::V1, Level::max)
-            }
-            Self::Discover
-            | Self::Stopping(_)
-            | Self::Admin(AdminRequest::Compact(_) | AdminRequest::Repair(_)) => Level::V2,
-            Self::Report(_)
-            | Self::Slice(_)
-            | Self::Standby(_)
-            | Self::Join(_)
-            | Self::Assign(..)
-            | Self::Admin(
-                AdminRequest::Change(_) | AdminRequest::Cancel | AdminRequest::AcceptLoss(_),
-            ) => Level::V1,
-        }
-    }
-}
-
-impl Response {
-    pub(crate) fn for_level(mut self, level: Level) -> Self {
-        if let Self::Report(report) | Self::DetailedReport(report, _) = &mut self {
-            report.node.settings = report.node.settings.for_level(level);
-        }
-        match self {
-            Self::DetailedReport(report, _) if level < Level::V2 => Self::Report(report),
-            Self::Slice(Some(slice)) if slice.has_record_above(level) => Self::Slice(None),
-            response => response,
-        }
-    }
 }
 
 /// A request for a node's first records in some ranges.
@@ -168,13 +131,6 @@ pub struct Slice {
     pub complete: RangeSet,
     /// The first token that the node did not get to.
     pub next: Option<Token>,
-}
-
-impl Slice {
-    fn has_record_above(&self, level: Level) -> bool {
-        let mut records = self.records.iter();
-        records.any(|(_, record)| !level.can_decode(record))
-    }
 }
 
 /// The state of a process.
@@ -217,7 +173,7 @@ pub struct NodeReport {
     pub keys_copied: u64,
     pub last_cancelled: Option<u64>,
     pub counters: Counters,
-    /// Travels beside the report, in [`Response::DetailedReport`].
+    /// Travels beside the report, in [`Reply::Report`](crate::Reply::Report).
     #[serde(skip)]
     pub details: Details,
 }

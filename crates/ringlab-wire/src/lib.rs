@@ -5,14 +5,15 @@
 //!
 //! Postcard identifies fields and variants by position, so existing ones never change. [`Frame`] and
 //! the types in it are also exhaustive, so they cannot grow. A new call goes at the end of [`Call`]
-//! and [`Reply`], and [`Packet::for_level`] keeps it from older peers. The two sides agree on a
-//! [`Level`] during the TLS handshake, through ALPN; a peer that offers none has level 1.
+//! and [`Reply`], and starts a new [`LEVEL`]. A peer closes the connection if it cannot decode a frame,
+//! so such a call must be sent only on connections of that level.
 
 mod call;
+mod level;
 mod packet;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::{Level, PeerMessage};
+use ringlab_core::store::PeerMessage;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -20,6 +21,7 @@ pub use self::call::{
     AdminRequest, ChangeRequest, Counters, Details, Discovery, NodeReport, PeerReport,
     RepairDetails, Request, Response, Slice, SliceRequest,
 };
+pub use self::level::{LEVEL, LEVEL_MIN, negotiated_level, protocol_names};
 pub use self::packet::{Call, ExtendedDetails, Packet, Reply};
 
 /// The version of the format.
@@ -83,33 +85,7 @@ pub enum Error {
     Malformed,
 }
 
-/// Returns the ALPN identifier of `level`.
-#[must_use]
-pub fn protocol_name(level: Level) -> Vec<u8> {
-    format!("ringlab/{level}").into_bytes()
-}
-
-/// Returns the level that a TLS handshake has selected.
-#[must_use]
-pub fn negotiated_level(protocol: Option<&[u8]>) -> Level {
-    let is_selected = |level: &Level| protocol == Some(&protocol_name(*level));
-    Level::supported().find(is_selected).unwrap_or(Level::V1)
-}
-
 impl Frame {
-    /// Returns the frame in a form that a peer at `level` understands, or `None` if it has none.
-    #[must_use]
-    pub fn for_level(self, level: Level) -> Option<Self> {
-        match self {
-            Self::Message(message) => message.for_level(level).map(Self::Message),
-            Self::Request(_, request) if request.level() > level => None,
-            Self::Response(number, response) => {
-                Some(Self::Response(number, response.for_level(level).into()))
-            }
-            frame => Some(frame),
-        }
-    }
-
     /// Appends the frame to `out`.
     ///
     /// # Errors

@@ -1,8 +1,7 @@
-//! The calls of level 3 and later, and how they share a connection with the frames of earlier levels.
+//! The calls that a [`Frame`] cannot hold, and how they share a connection with frames.
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
-use ringlab_core::store::Level;
 use ringlab_core::store::api::{IndexRequest, IndexSlice};
 use ringlab_core::store::protocol::layout::{Lead, Stage};
 use ringlab_core::store::storage::RangeSet;
@@ -14,11 +13,11 @@ use crate::{Details, Error, Frame, PeerReport, Request, Response, decode, encode
 /// The first byte of a body that is not a [`Frame`]. No variant of `Frame` has this index.
 const EXTENSION_TAG: u8 = 0x7f;
 
-/// One unit of a connection, at any level.
+/// One unit of a connection.
 #[derive(Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Packet {
-    /// A frame of level 1 or 2. Decoding turns requests and responses into calls and replies.
+    /// A frame. Decoding turns requests and responses into calls and replies.
     Frame(Frame),
     /// A numbered call from the dialling process.
     Call(u64, Box<Call>),
@@ -26,17 +25,17 @@ pub enum Packet {
     Reply(u64, Box<Reply>),
 }
 
-/// A call to another process, at any level.
+/// A call to another process.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Call {
-    /// A request of level 1 or 2.
+    /// A request, which travels as a [`Frame`].
     Request(Request),
-    /// Level 3: like [`Request::Report`], but answered with [`Reply::Report`].
+    /// Asks for a report, and identifies the layout in the previous one.
     Report(Option<(Stage, Option<Lead>)>),
-    /// Level 3: asks for part of an ordered listing.
+    /// Asks for part of an ordered listing.
     Index(IndexRequest),
-    /// Level 3: asks which keys the node has written since this position of a [`Reply::Writes`]. If
+    /// Asks which keys the node has written since this position of a [`Reply::Writes`]. If
     /// there are none, the reply waits a few seconds for one.
     Writes(Option<u64>),
 }
@@ -45,17 +44,17 @@ pub enum Call {
 #[derive(Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Reply {
-    /// A response of level 1 or 2. Any call can get [`Response::Failed`].
+    /// A response, which travels as a [`Frame`]. Any call can get [`Response::Failed`].
     Response(Response),
-    /// Level 3: a report, and the details that belong in it.
+    /// A report, and the details that belong in it.
     Report(
         Box<PeerReport>,
         #[serde(with = "json")] Details,
         #[serde(with = "json")] ExtendedDetails,
     ),
-    /// Level 3: part of an ordered listing, or `None` if the node cannot supply it.
+    /// Part of an ordered listing, or `None` if the node cannot supply it.
     Index(Option<IndexSlice>),
-    /// Level 3: the tokens of the written keys, or `None` if the node no longer knows them all, and
+    /// The tokens of the written keys, or `None` if the node no longer knows them all, and
     /// the position to ask for next.
     Writes(Option<Vec<Token>>, u64),
 }
@@ -97,46 +96,23 @@ const fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 
-impl Call {
-    /// Returns the lowest level that understands the call.
-    #[must_use]
-    pub fn level(&self) -> Level {
-        match self {
-            Self::Request(request) => request.level(),
-            Self::Report(_) | Self::Index(_) | Self::Writes(_) => Level::V3,
-        }
-    }
-}
-
 impl Packet {
-    /// Returns the packet in a form that a peer at `level` understands, or `None` if it has none.
-    /// A call or reply that a [`Frame`] can hold becomes one.
-    #[must_use]
-    pub fn for_level(self, level: Level) -> Option<Self> {
-        let frame = match self {
-            Self::Frame(frame) => frame,
-            Self::Call(number, call) => match *call {
-                Call::Request(request) => Frame::Request(number, request.into()),
-                call => return (call.level() <= level).then(|| Self::Call(number, call.into())),
-            },
-            Self::Reply(number, reply) => match *reply {
-                Reply::Response(response) => Frame::Response(number, response.into()),
-                // A peer that could make the call understands its reply.
-                reply => return Some(Self::Reply(number, reply.into())),
-            },
-        };
-        frame.for_level(level).map(Self::Frame)
-    }
-
-    /// Appends the packet to `out`. Pass it through [`Self::for_level`] first.
+    /// Appends the packet to `out`. A call or reply that a [`Frame`] can hold is encoded as one.
     ///
     /// # Errors
     ///
     /// Fails if the packet is too large, and leaves `out` as it was.
-    pub fn encode(&self, out: &mut Vec<u8>) -> Result<(), Error> {
+    pub fn encode(self, out: &mut Vec<u8>) -> Result<(), Error> {
         match self {
             Self::Frame(frame) => frame.encode(out),
-            packet => encode(&(EXTENSION_TAG, packet), out),
+            Self::Call(number, call) => match *call {
+                Call::Request(request) => Frame::Request(number, request.into()).encode(out),
+                _ => encode(&(EXTENSION_TAG, Self::Call(number, call)), out),
+            },
+            Self::Reply(number, reply) => match *reply {
+                Reply::Response(response) => Frame::Response(number, response.into()).encode(out),
+                _ => encode(&(EXTENSION_TAG, Self::Reply(number, reply)), out),
+            },
         }
     }
 

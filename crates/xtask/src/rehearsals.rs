@@ -11,8 +11,8 @@ use crate::process::{self, Failure};
 use crate::tally::Tally;
 use crate::{apt, files, services};
 
-/// The newest release of each protocol level, and the last two releases.
-const RELEASES: [&str; 5] = ["b63fe00", "83ff498e", "ab9cd80a", "ae8ff44c", "04d5a9a8"];
+/// The commit of the last release.
+const LAST_RELEASE: &str = "4c5f4034";
 const RELEASES_FOLDER: &str = "target/releases";
 
 /// Name filters for the tests that only these checks run.
@@ -22,26 +22,17 @@ const POWER_CUT_TESTS: &str = "peers::power_cut::";
 const FULL_DISK_TESTS: &str = "full_disk::";
 const PARTITION_TESTS: &str = "peers::partitions::";
 
-pub(crate) fn build_releases(checkout: &Checkout) -> Result<(), Failure> {
-    RELEASES
-        .iter()
-        .try_for_each(|revision| released_binary(checkout, revision).map(drop))
+pub(crate) fn build_last_release(checkout: &Checkout) -> Result<(), Failure> {
+    released_binary(checkout, LAST_RELEASE).map(drop)
 }
 
-/// Upgrades from each of [`RELEASES`], or only from the revision in `RINGLAB_UPGRADE_FROM`.
+/// Upgrades from the last release, or from the revision in `RINGLAB_UPGRADE_FROM`.
 pub(crate) fn upgrades(checkout: &Checkout) -> Result<Tally, Failure> {
     services::install(checkout)?;
-    let mut tally = Tally::default();
     let selected = env::var("RINGLAB_UPGRADE_FROM");
-    let revisions = selected
-        .as_deref()
-        .map_or(RELEASES.to_vec(), |revision| vec![revision]);
-    for revision in revisions {
-        let binary = released_binary(checkout, revision)?;
-        let mut test = marked_command_tests(checkout, UPGRADE_TESTS)?;
-        tally += process::count(test.env("RINGLAB_RELEASED_BINARY", binary))?;
-    }
-    Ok(tally)
+    let binary = released_binary(checkout, selected.as_deref().unwrap_or(LAST_RELEASE))?;
+    let mut test = marked_command_tests(checkout, UPGRADE_TESTS)?;
+    process::count(test.env("RINGLAB_RELEASED_BINARY", binary))
 }
 
 /// Takes gateways through the faults of each kind of Valkey deployment.

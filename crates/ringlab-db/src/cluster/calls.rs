@@ -49,10 +49,8 @@ impl Cluster {
 
     async fn respond(self: &Arc<Self>, peers: &Peers, request: Request) -> ApiResult<Response> {
         match request {
-            Request::Report(known) => {
-                let (report, _) = self.peer_report(peers, known)?;
-                let details = report.node.details.clone();
-                Ok(Response::DetailedReport(report.into(), details))
+            Request::RetiredReport(_) => {
+                Err(Code::Unsupported.error("this request for a report is retired"))
             }
             Request::Slice(slice) => Ok(Response::Slice(
                 self.local_slice(peers.local.id, slice).await,

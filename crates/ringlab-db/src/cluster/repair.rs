@@ -45,8 +45,7 @@ pub(super) fn status(details: &RepairDetails) -> RepairStatus {
     }
 }
 
-/// Returns `node`, or else the members that can repair. Their exchanges cover those of an older
-/// release. Fails if there is none.
+/// Returns `node`, or else the members that can repair. Fails if there is none.
 fn choose(view: &View, node: Option<NodeId>) -> ApiResult<Vec<NodeId>> {
     view.check_settled()?;
     let members = view.members();
@@ -54,10 +53,7 @@ fn choose(view: &View, node: Option<NodeId>) -> ApiResult<Vec<NodeId>> {
         return Err(RingError::UnknownNode(id).into());
     }
     let is_chosen = |id: &NodeId| node.is_none_or(|node| node == *id);
-    let able = view
-        .serving()
-        .filter(|(_, report)| report.details.repair.is_some());
-    let able: Vec<_> = able.map(|(id, _)| id).filter(is_chosen).collect();
+    let able: Vec<_> = view.serving().map(|(id, _)| id).filter(is_chosen).collect();
     let Some(id) = members
         .into_keys()
         .find(is_chosen)
@@ -65,10 +61,7 @@ fn choose(view: &View, node: Option<NodeId>) -> ApiResult<Vec<NodeId>> {
     else {
         return Ok(able);
     };
-    let reason = match view.reports.get(&id) {
-        Some(report) if report.is_serving() => Some("it runs an older release; upgrade it".into()),
-        _ => problem(view, id),
-    };
+    let reason = problem(view, id);
     let reason = reason.as_deref().unwrap_or("it is down or has yet to join");
     Err(Code::Unavailable.error(format!("node {} cannot repair: {reason}", id.0)))
 }

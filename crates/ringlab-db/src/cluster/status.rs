@@ -51,9 +51,8 @@ impl Cluster {
         let view = self.view();
         let releases = view.members().into_keys().filter_map(|id| {
             let report = view.reports.get(&id)?;
-            // A node at level 1 does not report its level.
             let is_reached = report.is_running() || report.layout.is_some();
-            let (version, level) = (report.extended.release.clone(), report.details.level.max(1));
+            let (version, level) = (report.extended.release.clone(), report.details.level);
             is_reached.then(|| NodeRelease::new(id.0, version, level))
         });
         releases.collect()

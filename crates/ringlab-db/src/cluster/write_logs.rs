@@ -9,7 +9,6 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::Level;
 use ringlab_wire::{Call, Reply};
 use tokio::time::{interval, sleep};
 
@@ -51,22 +50,12 @@ impl Cluster {
         mut position: Option<u64>,
         report: WriteReport<'_>,
     ) -> (NodeId, Option<u64>) {
-        loop {
-            match self.read_log(id, position).await {
-                Ok((writes, end)) => {
-                    report(writes);
-                    position = Some(end);
-                }
-                Err(_) => {
-                    // A node of an older release takes writes, but has no log.
-                    if self.is_below_level_3(id) {
-                        report(Writes::Unknown);
-                    }
-                    return (id, position);
-                }
-            }
+        while let Ok((writes, end)) = self.read_log(id, position).await {
+            report(writes);
+            position = Some(end);
             sleep(READ_INTERVAL).await;
         }
+        (id, position)
     }
 
     async fn read_log(&self, id: NodeId, position: Option<u64>) -> ApiResult<(Writes, u64)> {
@@ -85,12 +74,6 @@ impl Cluster {
             (Writes::To(tokens), end) => Reply::Writes(Some(tokens), end),
             (Writes::Unknown, end) => Reply::Writes(None, end),
         })
-    }
-
-    /// Returns whether node `id` is known to have neither a write log nor an index of its keys.
-    pub(super) fn is_below_level_3(&self, id: NodeId) -> bool {
-        let level = self.link(id).and_then(|link| link.level());
-        level.is_some_and(|level| level < Level::V3)
     }
 
     fn local_log(&self, id: NodeId) -> ApiResult<WriteLog> {

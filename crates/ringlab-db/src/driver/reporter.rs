@@ -7,7 +7,7 @@ use ringlab_core::store::model::health::Health;
 use ringlab_core::store::protocol::layout::{Layout, Step};
 use ringlab_core::store::storage::RangeSet;
 use ringlab_core::store::{Event, Outcome, Refusal};
-use ringlab_wire::{ExtendedDetails, RepairDetails};
+use ringlab_wire::{ExtendedDetails, LEVEL, RepairDetails};
 
 use super::Node;
 use super::event_log::log;
@@ -47,7 +47,7 @@ impl Reporter {
     pub(super) fn new(node: &Node) -> (Self, Published) {
         let mut draft = Report::new(None);
         draft.settled_keys = node.load().keys;
-        draft.details.level = node.level().get();
+        draft.details.level = LEVEL;
         draft.extended.release = Some(env!("CARGO_PKG_VERSION").to_owned());
         let published = Published::new(draft.clone());
         let mut reporter = Self {

@@ -6,8 +6,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use bytes::{Buf, BytesMut};
-use ringlab_core::store::Level;
-use ringlab_wire::{Frame, Packet, VERSION};
+use ringlab_wire::{Frame, LEVEL_MIN, Packet, VERSION};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::Notify;
 use tokio::time::timeout;
@@ -25,7 +24,8 @@ const BUFFER_BYTES: usize = 64 << 10;
 pub(super) struct Connection {
     pub(super) reader: Reader,
     pub(super) writer: Writer,
-    pub(super) level: Level,
+    /// The protocol level that both sides have agreed on.
+    pub(super) level: u8,
 }
 
 pub(super) struct Reader {
@@ -36,8 +36,8 @@ pub(super) struct Reader {
 pub(super) struct Writer(WriteHalf<tls::Stream>);
 
 /// The frames that wait for one connection. They are dropped with it, and so never sent twice.
+#[derive(Default)]
 pub(super) struct SendQueue {
-    pub(super) level: Level,
     bytes: Mutex<Vec<u8>>,
     ready: Notify,
 }
@@ -128,23 +128,11 @@ impl Writer {
 }
 
 impl SendQueue {
-    pub(super) fn new(level: Level) -> Self {
-        Self {
-            level,
-            bytes: Mutex::default(),
-            ready: Notify::new(),
-        }
-    }
-
-    /// Queues frames, adapted to the peer's level, until the backlog reaches its limit. Returns
-    /// whether it took any.
+    /// Queues frames until the backlog reaches its limit. Returns whether it took any.
     pub(super) fn push(&self, frames: impl IntoIterator<Item = Packet>) -> bool {
         let mut bytes = lock(&self.bytes);
         let before = bytes.len();
-        for frame in frames
-            .into_iter()
-            .filter_map(|frame| frame.for_level(self.level))
-        {
+        for frame in frames {
             if bytes.len() >= QUEUE_BYTES_MAX {
                 break;
             }
@@ -159,6 +147,18 @@ impl SendQueue {
         }
         has_grown
     }
+}
+
+/// Fails, with the upgrade step, if `level` is too low. `subject` names the side that has it.
+pub(super) fn check_level(level: u8, subject: &str) -> Result<(), String> {
+    if level >= LEVEL_MIN {
+        return Ok(());
+    }
+    Err(format!(
+        "{subject} runs a release before 0.6.0, with protocol level {level}, and release {} needs \
+         level {LEVEL_MIN}; first upgrade every such node to 1.1.0, which works with both",
+        env!("CARGO_PKG_VERSION")
+    ))
 }
 
 /// Fails if the peer keeps `step` waiting.

@@ -13,7 +13,9 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::oneshot;
 use tokio::task::{AbortHandle, JoinSet};
 
-use super::connection::{Connection, Reader, SendQueue, invalid, promptly, unexpected_frame};
+use super::connection::{
+    Connection, Reader, SendQueue, check_level, invalid, promptly, unexpected_frame,
+};
 use super::{CALLS_MAX, Founding, Network, lock};
 use crate::api_error::{self, ApiResult, Code};
 use crate::config::NODES_MAX;
@@ -73,7 +75,7 @@ impl Network {
         let Packet::Frame(Frame::Hello(hello)) = connection.reader.next().await? else {
             return Err(unexpected_frame());
         };
-        if let Err(reason) = self.check(&hello, founding) {
+        if let Err(reason) = self.check(&hello, connection.level, founding) {
             connection
                 .writer
                 .send(&Frame::Refused(reason.clone()))
@@ -86,19 +88,26 @@ impl Network {
     }
 
     /// Words a refusal for the log of the side that dialled.
-    fn check(self: &Arc<Self>, hello: &Hello, founding: Option<Founding>) -> Result<(), String> {
+    fn check(
+        self: &Arc<Self>,
+        hello: &Hello,
+        level: u8,
+        founding: Option<Founding>,
+    ) -> Result<(), String> {
         if hello.cluster != self.cluster.0 {
             return Err(format!("it belongs to cluster {:016x}", self.cluster.0));
         }
         self.check_founding(hello, founding)?;
-        match (hello.to, self.local.get()) {
-            (Some(_), None) => {
-                let mut callers = lock(&self.callers);
-                if callers.len() < NODES_MAX as usize {
-                    callers.extend(hello.from.iter().map(|from| from.address.clone()));
-                }
-                Err("it is starting, or waiting to join".to_owned())
+        // Even a member that is too old shows that this process must not found a cluster.
+        if hello.to.is_some() && self.local.get().is_none() {
+            let mut callers = lock(&self.callers);
+            if callers.len() < NODES_MAX as usize {
+                callers.extend(hello.from.iter().map(|from| from.address.clone()));
             }
+        }
+        check_level(level, "this process")?;
+        match (hello.to, self.local.get()) {
+            (Some(_), None) => Err("it is starting, or waiting to join".to_owned()),
             (Some(to), Some(local)) if to != local.id => {
                 Err(format!("it is node {}, not node {}", local.id.0, to.0))
             }
@@ -111,14 +120,10 @@ impl Network {
 
     async fn serve(
         self: Arc<Self>,
-        Connection {
-            reader,
-            writer,
-            level,
-        }: Connection,
+        Connection { reader, writer, .. }: Connection,
         from: Option<Contact>,
     ) {
-        let queue = Arc::new(SendQueue::new(level));
+        let queue = Arc::new(SendQueue::default());
         let Err(error) = tokio::try_join!(writer.drain(&queue), self.receive(reader, from, &queue));
         tracing::debug!(%error, "a peer disconnected");
     }

@@ -1,17 +1,18 @@
 //! The connections to one run of a peer, and its latest report.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use ringlab_core::store::protocol::layout::{Lead, Stage};
-use ringlab_core::store::{Input, Level, PeerMessage};
+use ringlab_core::store::{Input, PeerMessage};
 use ringlab_wire::{
     Call, Contact, ExtendedDetails, Frame, Packet, PeerReport, Reply, Request, Response,
 };
 use tokio::time::sleep;
 
 use super::outbound::{Session, into_response, unreachable_peer};
-use super::{Network, lock};
+use super::{Network, connected, lock};
 use crate::api_error::ApiResult;
 use crate::clock;
 
@@ -33,7 +34,7 @@ pub(crate) struct Link {
     /// Carries transfers and listings, which would delay them.
     bulk: Lane,
     report: Mutex<Option<Arc<PeerReport>>>,
-    /// The rest of `report`, if the peer has level 3.
+    /// The rest of `report`.
     extended: Mutex<ExtendedDetails>,
     /// Whether the peer is stopping. Held while messages are queued, so that none follows `close`.
     is_closed: Mutex<bool>,
@@ -48,8 +49,7 @@ struct Lane {
     session: Mutex<Option<Arc<Session>>>,
     /// Why there is no session, once dialling has been tried.
     error: Mutex<Option<String>>,
-    /// The level of the latest session.
-    level: Mutex<Option<Level>>,
+    has_had_session: AtomicBool,
 }
 
 impl Link {
@@ -145,20 +145,10 @@ impl Link {
         &self,
         known: Option<(Stage, Option<Lead>)>,
     ) -> Option<(Box<PeerReport>, ExtendedDetails)> {
-        let call = if self.level() >= Some(Level::V3) {
-            Call::Report(known)
-        } else {
-            Call::Request(Request::Report(known))
-        };
-        let (mut report, details, extended) = match self.ask(call).await.ok()? {
-            Reply::Report(report, details, extended) => (report, details, extended),
-            Reply::Response(Response::DetailedReport(report, details)) => {
-                (report, details, ExtendedDetails::default())
-            }
-            Reply::Response(Response::Report(report)) => {
-                return Some((report, ExtendedDetails::default()));
-            }
-            _ => return None,
+        let Reply::Report(mut report, details, extended) =
+            self.ask(Call::Report(known)).await.ok()?
+        else {
+            return None;
         };
         report.node.details = details;
         Some((report, extended))
@@ -189,9 +179,9 @@ impl Link {
         lock(&self.extended).clone()
     }
 
-    /// Returns the level agreed with the peer, once it has been reached.
-    pub(crate) fn level(&self) -> Option<Level> {
-        *lock(&self.urgent.level)
+    /// Returns whether the peer is connected, or has been.
+    pub(super) fn was_reached(&self) -> bool {
+        self.urgent.has_had_session.load(Ordering::SeqCst)
     }
 
     pub(crate) fn is_connected(&self) -> bool {
@@ -219,7 +209,7 @@ impl Link {
         into_response(self.ask(Call::Request(request)).await?)
     }
 
-    /// Like [`Self::call`], for a call of any level.
+    /// Like [`Self::call`], for any [`Call`].
     pub(crate) async fn ask(&self, call: Call) -> ApiResult<Reply> {
         let lane = match call {
             Call::Request(Request::Slice(_)) | Call::Index(_) => &self.bulk,
@@ -254,11 +244,11 @@ impl Lane {
         loop {
             let error = match network.dial(&peer.address, Some(peer.id)).await {
                 Ok(connection) => {
-                    let session = Arc::new(Session::new(&peer.address, connection.level));
+                    let session = Arc::new(Session::new(&peer.address));
                     *lock(&self.session) = Some(session.clone());
                     *lock(&self.error) = None;
-                    *lock(&self.level) = Some(connection.level);
-                    network.report_level(peer.id, Some(connection.level));
+                    self.has_had_session.store(true, Ordering::SeqCst);
+                    network.tell_node(connected(peer.id));
                     pause = REDIAL_MIN;
                     session.run(connection).await
                 }

@@ -8,13 +8,14 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::Level;
 use ringlab_wire::{Call, Frame, Hello, Packet, Reply, Request, Response};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
-use super::connection::{Connection, Reader, SendQueue, invalid, promptly, unexpected_frame};
+use super::connection::{
+    Connection, Reader, SendQueue, check_level, invalid, promptly, unexpected_frame,
+};
 use super::founding::OTHER_FOUNDING;
 use super::{Founding, Network, lock};
 use crate::api_error::{self, ApiError, ApiResult, Code, Remedy};
@@ -53,6 +54,7 @@ impl Network {
             let socket = TcpStream::connect(address).await?;
             let stream = self.credentials.connect(socket, id, founding).await?;
             let mut connection = Connection::open(stream).await?;
+            check_level(connection.level, "it").map_err(invalid)?;
             connection.writer.send(&hello).await?;
             match connection.reader.next().await? {
                 Packet::Frame(Frame::Welcome(Some(peer))) => {
@@ -84,7 +86,7 @@ impl Network {
         request: Request,
     ) -> io::Result<ApiResult<Response>> {
         let connection = self.dial(address, None).await?;
-        let session = Session::new(address, connection.level);
+        let session = Session::new(address);
         tokio::select! {
             reply = session.call(Call::Request(request)) => Ok(reply.and_then(into_response)),
             error = session.run(connection) => Err(error),
@@ -93,9 +95,9 @@ impl Network {
 }
 
 impl Session {
-    pub(super) fn new(address: &str, level: Level) -> Self {
+    pub(super) fn new(address: &str) -> Self {
         Self {
-            queue: SendQueue::new(level),
+            queue: SendQueue::default(),
             address: address.to_owned(),
             next_call: AtomicU64::default(),
             pending: Mutex::new(Some(HashMap::new())),
@@ -110,13 +112,6 @@ impl Session {
     }
 
     pub(super) async fn call(&self, call: Call) -> ApiResult<Reply> {
-        if call.level() > self.queue.level {
-            let message = format!(
-                "{} runs an older release that lacks this; upgrade every node first",
-                self.address
-            );
-            return Err(Code::Conflict.error(message));
-        }
         let number = self.next_call.fetch_add(1, Ordering::Relaxed);
         let (reply, response) = oneshot::channel();
         let is_queued = lock(&self.pending).as_mut().is_some_and(|pending| {

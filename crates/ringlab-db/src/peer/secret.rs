@@ -12,9 +12,8 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
-use ringlab_core::store::Level;
 use ringlab_core::store::model::version::ClusterId;
-use ringlab_wire::protocol_name;
+use ringlab_wire::protocol_names;
 use tokio_rustls::rustls::pki_types::{PrivateKeyDer, UnixTime};
 use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use tokio_rustls::rustls::time_provider::TimeProvider;
@@ -151,7 +150,7 @@ impl Secret {
             .with_protocol_versions(&[&TLS13])?
             .with_root_certificates(roots)
             .with_client_auth_cert(chain, key)?;
-        server.alpn_protocols = Level::supported().map(protocol_name).collect();
+        server.alpn_protocols = protocol_names();
         client.alpn_protocols.clone_from(&server.alpn_protocols);
         Ok(Credentials {
             server: Arc::new(server),

@@ -1,13 +1,13 @@
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use ringlab_wire::{FRAME_BYTES_MAX, Frame};
+use ringlab_wire::{FRAME_BYTES_MAX, Frame, Hello, LEVEL, Packet};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio_rustls::rustls::pki_types::{ServerName, UnixTime};
 use tokio_rustls::rustls::time_provider::TimeProvider;
 
-use super::connection::{QUEUE_BYTES_MAX, SendQueue};
+use super::connection::{Connection, QUEUE_BYTES_MAX, SendQueue};
 use super::*;
 
 struct Process {
@@ -184,7 +184,7 @@ async fn certificates_are_valid_by_a_clock_that_was_reset() {
 async fn another_version_is_told_ours_and_disconnected() {
     let node = Process::start(&Secret::generate(ClusterId(7)), 1, 10, 1);
     let mut bytes = 2_u32.to_le_bytes().to_vec();
-    let hello = ringlab_wire::Hello {
+    let hello = Hello {
         cluster: 7,
         from: None,
         to: None,
@@ -196,34 +196,90 @@ async fn another_version_is_told_ours_and_disconnected() {
     assert_eq!(reply, 1_u32.to_le_bytes());
 }
 
-#[tokio::test]
-async fn peers_agree_on_the_highest_level_that_both_have() {
-    let secret = Secret::generate(ClusterId(7));
-    let (one, two) = (
-        Process::start(&secret, 1, 10, 1),
-        Process::start(&secret, 2, 20, 1),
-    );
-    let connection = two.network.dial(&one.contact.address, None).await.unwrap();
-    assert_eq!(connection.level, Level::LATEST);
+/// The ALPN identifiers of the releases at levels 1, 2 and 3.
+const OLD_OFFERS: [&[&str]; 3] = [
+    &[],
+    &["ringlab/2", "ringlab/1"],
+    &["ringlab/3", "ringlab/2", "ringlab/1"],
+];
 
-    let next_release = [
-        b"ringlab/200".to_vec(),
-        ringlab_wire::protocol_name(Level::LATEST),
-    ];
-    for (offered, level) in [(&[][..], Level::V1), (&next_release, Level::LATEST)] {
-        let mut config = (**two.network.credentials.connector.config()).clone();
-        config.alpn_protocols = offered.to_vec();
-        let socket = TcpStream::connect(&one.contact.address).await.unwrap();
-        let name = ServerName::try_from("from-0.ringlab.invalid").unwrap();
-        let stream = tokio_rustls::TlsConnector::from(Arc::new(config)).connect(name, socket);
-        let connection = connection::Connection::open(stream.await.unwrap().into()).await;
-        assert_eq!(connection.unwrap().level, level);
+/// Returns the credentials of a release that offers `protocols`.
+fn offering(secret: &Secret, protocols: &[&str]) -> Credentials {
+    let own = secret.credentials();
+    let (mut server, mut client) = ((*own.server).clone(), (**own.connector.config()).clone());
+    server.alpn_protocols = protocols.iter().map(|&name| name.into()).collect();
+    client.alpn_protocols.clone_from(&server.alpn_protocols);
+    Credentials {
+        server: Arc::new(server),
+        connector: Arc::new(client).into(),
+    }
+}
+
+/// Dials `node` as node 2, and returns the agreed level and the answer to its hello.
+async fn call_with(caller: &Credentials, node: &Process) -> (u8, Packet) {
+    let socket = TcpStream::connect(&node.contact.address).await.unwrap();
+    let stream = caller.connect(socket, Some(NodeId(2)), None).await.unwrap();
+    let mut connection = Connection::open(stream).await.unwrap();
+    let hello = Frame::Hello(Hello {
+        cluster: 7,
+        from: None,
+        to: Some(node.contact.id),
+    });
+    connection.writer.send(&hello).await.unwrap();
+    (connection.level, connection.reader.next().await.unwrap())
+}
+
+/// Has `node` dial a process that welcomes everyone, and returns the agreed level.
+async fn be_called_with(callee: &Credentials, node: &Process) -> Result<u8, String> {
+    let listener = crate::socket::listen((Ipv4Addr::LOCALHOST, 0).into()).unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let welcome = async {
+        let (stream, _) = callee.accept(listener.accept().await?.0, drop).await?;
+        let mut connection = Connection::open(stream).await?;
+        connection.reader.next().await?;
+        connection.writer.send(&Frame::Welcome(None)).await
+    };
+    let (dialled, _) = tokio::join!(node.network.dial(&address, None), welcome);
+    let connection = dialled.map_err(|error| error.to_string())?;
+    Ok(connection.level)
+}
+
+#[tokio::test]
+async fn a_later_release_agrees_on_the_level_of_this_one() {
+    let secret = Secret::generate(ClusterId(7));
+    let node = Process::start(&secret, 1, 10, 1);
+    let later = offering(&secret, &["ringlab/200", &format!("ringlab/{LEVEL}")]);
+    let (level, answer) = call_with(&later, &node).await;
+    assert!(matches!(answer, Packet::Frame(Frame::Welcome(Some(_)))));
+    assert_eq!(level, LEVEL);
+    assert_eq!(be_called_with(&later, &node).await, Ok(LEVEL));
+}
+
+#[tokio::test]
+async fn an_older_peer_is_refused_with_the_upgrade_step_whichever_side_dials() {
+    let secret = Secret::generate(ClusterId(7));
+    let node = Process::start(&secret, 1, 10, 1);
+    for (level, protocols) in (1..).zip(OLD_OFFERS) {
+        let older = offering(&secret, protocols);
+        let (_, Packet::Frame(Frame::Refused(told))) = call_with(&older, &node).await else {
+            panic!("a caller of level {level} was not refused");
+        };
+        for reason in [told, be_called_with(&older, &node).await.unwrap_err()] {
+            assert!(
+                reason.contains(&format!("protocol level {level},")),
+                "{reason}"
+            );
+            assert!(
+                reason.contains("upgrade every such node to 1.1.0"),
+                "{reason}"
+            );
+        }
     }
 }
 
 #[test]
 fn the_send_queue_refuses_oversized_frames_and_a_backlog() {
-    let queue = SendQueue::new(Level::LATEST);
+    let queue = SendQueue::default();
     let push = |bytes| queue.push([Frame::Refused("x".repeat(bytes)).into()]);
     assert!(!push(FRAME_BYTES_MAX));
     assert!(push(QUEUE_BYTES_MAX / 2) && push(QUEUE_BYTES_MAX / 2));

@@ -4,7 +4,6 @@ use std::io;
 use std::sync::Arc;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::Level;
 use ringlab_wire::negotiated_level;
 use tokio::net::TcpStream;
 use tokio_rustls::rustls::server::Acceptor;
@@ -24,7 +23,7 @@ pub(super) struct Credentials {
 }
 
 impl Credentials {
-    /// Shakes hands as the node `from`, and offers `extra_protocol` besides the supported levels.
+    /// Shakes hands as the node `from`, and offers `extra_protocol` besides the protocol levels.
     pub(super) async fn connect(
         &self,
         socket: TcpStream,
@@ -60,7 +59,7 @@ impl Credentials {
 }
 
 /// Turns Nagle's algorithm off, and returns the level that the handshake agreed on.
-pub(super) fn prepare(stream: &Stream) -> io::Result<Level> {
+pub(super) fn prepare(stream: &Stream) -> io::Result<u8> {
     let (socket, session) = stream.get_ref();
     socket.set_nodelay(true)?;
     Ok(negotiated_level(session.alpn_protocol()))

@@ -5,7 +5,6 @@ use std::io::{self, ErrorKind};
 use std::path::Path;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::Level;
 use ringlab_core::store::model::version::ClusterId;
 use tokio::net::TcpStream;
 
@@ -56,7 +55,7 @@ impl Credentials {
     }
 }
 
-pub(super) fn prepare(_stream: &Stream) -> io::Result<Level> {
+pub(super) fn prepare(_stream: &Stream) -> io::Result<u8> {
     Err(ErrorKind::Unsupported.into())
 }
 

@@ -162,7 +162,7 @@ fn requests() -> Vec<Request> {
         process: Some("b:1".into()),
     };
     vec![
-        Request::Report(Some((STAGE, Some(lead())))),
+        Request::RetiredReport(Some((STAGE, Some(lead())))),
         Request::Slice(SliceRequest {
             version: 5,
             placement: placement(2),
@@ -180,18 +180,10 @@ fn requests() -> Vec<Request> {
 }
 
 fn responses() -> Vec<Response> {
-    let report = PeerReport {
-        node: node_report(),
-        is_layout_unchanged: false,
-        directory: "node-1".into(),
-        contacts: vec![contact()],
-        reaches: vec![NodeId(2)],
-        standby: vec!["b:1".into()],
-    };
     vec![
         Response::Done,
         Response::Failed("{}".into()),
-        Response::Report(report.into()),
+        Response::RetiredReport,
         Response::Slice(Some(Slice {
             records: records(),
             complete: tokens(),
@@ -205,7 +197,18 @@ fn responses() -> Vec<Response> {
     ]
 }
 
-pub(crate) fn node_report() -> NodeReport {
+pub(crate) fn peer_report() -> PeerReport {
+    PeerReport {
+        node: node_report(),
+        is_layout_unchanged: false,
+        directory: "node-1".into(),
+        contacts: vec![contact()],
+        reaches: vec![NodeId(2)],
+        standby: vec!["b:1".into()],
+    }
+}
+
+fn node_report() -> NodeReport {
     let mut layout = Layout::announced(change());
     layout.follow(&lead());
     layout.take(Step::Committed);
@@ -235,7 +238,7 @@ pub(crate) fn node_report() -> NodeReport {
     }
 }
 
-pub(crate) fn contact() -> Contact {
+fn contact() -> Contact {
     Contact {
         id: NODE,
         instance: 2,

@@ -2,14 +2,15 @@
 //! `RINGLAB_RELEASED_BINARY` gives the path of the old release's binary.
 
 mod application;
-mod release;
 mod traffic;
+
+use std::env;
+use std::path::PathBuf;
 
 use ringlab_testkit::Node;
 use serde_json::Value;
 
 use self::application::Reading;
-use self::release::Release;
 use self::traffic::Traffic;
 use super::load::Load;
 use super::processes::{Processes, Urls};
@@ -20,7 +21,7 @@ const WRITES_PER_STEP: u64 = 40;
 #[test]
 #[ignore = "release: needs a released binary; run `cargo xtask upgrades`"]
 fn a_released_cluster_is_upgraded_under_load_and_grows_while_mixed() {
-    let released = Release::from_environment().program;
+    let released = released_binary();
     let mut cluster = Processes::start_with(3, &released);
     let mut before = cluster[1].fill(100_000..100_200, "before");
     let load = Load::heavy(&cluster.urls);
@@ -35,7 +36,7 @@ fn a_released_cluster_is_upgraded_under_load_and_grows_while_mixed() {
     // Node 1 leads the changes, so each release leads a join of the other.
     upgrade(&mut cluster, 2);
     cluster.join();
-    // Older peers could not read a touched value.
+    // A cluster of processes has no conditional writes, which a touch needs.
     let touch = r#"{"key":"key-100000","ttl":600}"#;
     assert_eq!(
         cluster[2].http().status("POST", "/v1/touch", touch),
@@ -63,11 +64,11 @@ fn a_released_cluster_is_upgraded_under_load_and_grows_while_mixed() {
 #[test]
 #[ignore = "release: needs a released binary; run `cargo xtask upgrades`"]
 fn a_released_process_is_upgraded_under_load() {
-    let (release, urls) = (Release::from_environment(), Urls::default());
+    let urls = Urls::default();
     // Small memtables leave records in both tables and logs.
-    let mut server = release.server(&["--set=memtable-bytes=4096"]);
+    let mut server = released_server(&["--set=memtable-bytes=4096"]);
     start(&mut server, 1, &urls);
-    let (load, traffic) = (Load::heavy(&urls), Traffic::start(&urls, release.features));
+    let (load, traffic) = (Load::heavy(&urls), Traffic::start(&urls));
     load.await_writes(WRITES_PER_STEP);
     traffic.run_and_check();
 
@@ -87,31 +88,36 @@ fn a_released_process_is_upgraded_under_load() {
 #[test]
 #[ignore = "release: needs a released binary; run `cargo xtask upgrades`"]
 fn a_released_pair_of_gateways_is_upgraded_under_load() {
-    let (release, urls) = (Release::from_environment(), Urls::default());
+    let urls = Urls::default();
     let valkey = Node::start(&[]);
     let [mut first, mut second] = [1, 2].map(|id| {
-        let mut gateway = release.server(&["--backend", &valkey.url()]);
+        let mut gateway = released_server(&["--backend", &valkey.url()]);
         start(&mut gateway, id, &urls);
         gateway
     });
-    let traffic = Traffic::start(&urls, release.features);
+    let traffic = Traffic::start(&urls);
     traffic.run_and_check();
 
     stop_and_replace(&mut first, 1, &urls);
-    if release.features.has_conditions {
-        start(&mut first, 1, &urls);
-        traffic.run_and_check();
-        assert_reads_touched_values(&second, &first);
-        assert_share_cursors([&first, &second]);
-        stop_and_replace(&mut second, 2, &urls);
-    } else {
-        // Such a release cannot read stamped values, so its gateways are upgraded together.
-        stop_and_replace(&mut second, 2, &urls);
-        start(&mut first, 1, &urls);
-    }
+    start(&mut first, 1, &urls);
+    traffic.run_and_check();
+    assert_reads_touched_values(&second, &first);
+    assert_share_cursors([&first, &second]);
+    stop_and_replace(&mut second, 2, &urls);
     start(&mut second, 2, &urls);
     traffic.run_and_check();
     traffic.finish(&second);
+}
+
+fn released_binary() -> PathBuf {
+    env::var_os("RINGLAB_RELEASED_BINARY").unwrap().into()
+}
+
+/// Prepares a server of the old release without starting it.
+fn released_server(args: &[&str]) -> Server {
+    let mut server = Server::new(args);
+    server.program = released_binary();
+    server
 }
 
 fn start(server: &mut Server, id: u32, urls: &Urls) {
@@ -141,7 +147,7 @@ fn assert_reads_touched_values(old: &Server, new: &Server) {
         assert_eq!(reading.value.as_deref(), Some("ada"));
         assert!(reading.deadline.is_some());
         let current = Reading::fetch(&new.http(), "session");
-        assert_eq!(reading.with_released_etag(), current.with_released_etag());
+        assert_eq!(reading, current);
     }
 }
 

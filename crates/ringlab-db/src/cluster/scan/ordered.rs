@@ -10,16 +10,6 @@ use crate::api_error::ApiResult;
 use crate::cluster::{Cluster, View};
 
 impl Cluster {
-    /// Returns the reason that the cluster cannot list in order, if there is one.
-    pub(super) fn order_obstacle(&self, view: &View) -> Option<String> {
-        let (older, _) = view.serving().find(|&(id, _)| self.is_below_level_3(id))?;
-        Some(format!(
-            "node {} runs an older release, which cannot list keys in order; upgrade every node, \
-             or start a listing by prefix alone",
-            older.0
-        ))
-    }
-
     pub(super) async fn ordered_page(&self, scan: &Scan, view: &View) -> ApiResult<Page> {
         let (version, placement) = (view.layout.stage().version, view.layout.placement());
         let mut plan = OrderedPlan::new(scan, version, placement)?;

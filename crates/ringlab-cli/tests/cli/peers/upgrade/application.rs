@@ -7,7 +7,6 @@ use fastrand::Rng;
 use serde_json::{Value, json};
 use ureq::http::Response;
 
-use super::release::Features;
 use crate::peers::processes::Urls;
 use crate::support::{Http, wait_until};
 
@@ -60,14 +59,6 @@ impl Reading {
         }
     }
 
-    /// Removes the deadline that gateways since 0.5.0 append to the SHA-1 of a plain value.
-    pub(super) fn with_released_etag(mut self) -> Self {
-        if let (Some(etag), Some(deadline)) = (&mut self.etag, &self.deadline) {
-            *etag = etag.replace(&format!("-{deadline}"), "");
-        }
-        self
-    }
-
     pub(super) fn number(&self) -> u64 {
         self.value.as_ref().map_or(0, |text| text.parse().unwrap())
     }
@@ -76,7 +67,6 @@ impl Reading {
 /// Its methods return `None` if a stop interrupts a write, whose outcome is then unknown.
 pub(super) struct Application {
     pub(super) urls: Urls,
-    pub(super) features: Features,
     pub(super) ledger: Arc<Mutex<Ledger>>,
     pub(super) rng: Rng,
 }
@@ -86,19 +76,15 @@ impl Application {
     pub(super) fn round(&mut self, prefix: &str) -> Option<()> {
         self.overwrite(&format!("{prefix}/kept"), "")?;
         self.delete(&format!("{prefix}/deleted"))?;
-        if self.features.has_conditions {
-            self.overwrite(
-                &format!("{prefix}/expiring"),
-                &format!("?ttl={TTL_SECONDS}"),
-            )?;
-            self.swap(&format!("{prefix}/swapped"))?;
-            self.add_conditionally("register");
-        }
-        if self.features.has_counters {
-            self.count(&format!("{prefix}/counted"))?;
-            let result = self.increment("counter");
-            self.record_addition("counter", result);
-        }
+        self.overwrite(
+            &format!("{prefix}/expiring"),
+            &format!("?ttl={TTL_SECONDS}"),
+        )?;
+        self.swap(&format!("{prefix}/swapped"))?;
+        self.add_conditionally("register");
+        self.count(&format!("{prefix}/counted"))?;
+        let result = self.increment("counter");
+        self.record_addition("counter", result);
         self.ledger().rounds += 1;
         Some(())
     }

@@ -8,7 +8,6 @@ use std::time::Duration;
 use fastrand::Rng;
 
 use super::application::{Application, Ledger, Reading};
-use super::release::Features;
 use crate::peers::processes::Urls;
 use crate::support::{Http, Server, wait_until};
 
@@ -23,17 +22,15 @@ pub(super) struct Traffic {
     clients: Vec<JoinHandle<()>>,
     ledger: Arc<Mutex<Ledger>>,
     urls: Urls,
-    features: Features,
 }
 
 impl Traffic {
-    pub(super) fn start(urls: &Urls, features: Features) -> Self {
+    pub(super) fn start(urls: &Urls) -> Self {
         let (running, ledger) = (Arc::new(()), Arc::<Mutex<Ledger>>::default());
         let spawn = |client| {
             let running = Arc::downgrade(&running);
             let mut application = Application {
                 urls: urls.clone(),
-                features,
                 ledger: ledger.clone(),
                 rng: Rng::with_seed(client),
             };
@@ -49,7 +46,6 @@ impl Traffic {
             running,
             ledger,
             urls: urls.clone(),
-            features,
         }
     }
 
@@ -69,14 +65,9 @@ impl Traffic {
         for (id, url) in urls {
             let http = Http::new(&url);
             for (key, expected) in &keys {
-                let mut found = Reading::fetch(&http, key);
-                // A release without conditions gave no ETag to compare with.
-                found
-                    .etag
-                    .take_if(|_| !self.features.has_conditions && expected.etag.is_none());
                 assert_eq!(
-                    found.with_released_etag(),
-                    expected.clone().with_released_etag(),
+                    Reading::fetch(&http, key),
+                    *expected,
                     "{key} on server {id}"
                 );
             }
@@ -91,7 +82,7 @@ impl Traffic {
             client.join().unwrap();
         }
         let ledger = self.ledger.lock().unwrap();
-        println!("{} keys, with {:?}", ledger.keys.len(), self.features);
+        println!("{} keys", ledger.keys.len());
         for (key, sum) in &ledger.sums {
             let total = Reading::fetch(&server.http(), key).number();
             let acknowledged = sum.results.len() as u64;
