@@ -111,8 +111,7 @@ impl Cluster {
             Some(peers) => peers.network.clone(),
             None => Arc::new(InProcess::default()),
         };
-        let address = peers.as_ref().map(|peers| &*peers.local.address);
-        permit::close(config, data_dir.cluster(), address);
+        permit::use_up(config);
         let nodes = supervisor::start_all(&mut data_dir, &transport)?;
         let failure = nodes
             .values()

@@ -100,9 +100,7 @@ impl Database {
         Self::with_config(config).await
     }
 
-    /// Opens the store that a `ringlab_server::Server` with this `config` would serve. The options
-    /// that apply are `data`, `require_init`, `nodes`, `settings`, `cache_bytes`, `backend`,
-    /// `watches_max` and `shutdown_timeout`.
+    /// Opens a data directory, or connects to Valkey, with the given options.
     ///
     /// ```no_run
     /// # async fn example() -> Result<(), ringlab_db::Error> {
@@ -116,29 +114,10 @@ impl Database {
     ///
     /// # Errors
     ///
-    /// Fails like [`open`](Self::open) and [`connect`](Self::connect), if an option is invalid, or if
-    /// `peering` is set, which needs a listener.
-    pub async fn with_config(config: Config) -> Result<Self, Error> {
-        if config.peering.is_some() {
-            return Err(Error::Config(
-                "a Database does not listen, so it cannot have peers; unset `peering`, or start a \
-                 Server"
-                    .to_owned(),
-            ));
-        }
-        // The listener's options have no effect, so they cannot be wrong.
-        let mut config = Config {
-            data: config.data,
-            require_init: config.require_init,
-            nodes: config.nodes,
-            settings: config.settings,
-            cache_bytes: config.cache_bytes,
-            backend: config.backend,
-            watches_max: config.watches_max,
-            shutdown_timeout: config.shutdown_timeout,
-            ..Config::default()
-        };
-        config.check().map_err(Error::for_library)?;
+    /// Fails like [`open`](Self::open) and [`connect`](Self::connect), or if an option is invalid.
+    pub async fn with_config(mut config: Config) -> Result<Self, Error> {
+        config.check_all_apply()?;
+        config.check(None).map_err(Error::for_library)?;
         config.resolve_paths()?;
         let state = Arc::new(State::open(config).await.map_err(Error::for_library)?);
         Ok(Self { state })

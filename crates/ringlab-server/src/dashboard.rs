@@ -42,9 +42,11 @@ impl Dashboard {
         if files.is_empty() {
             return Err(Error::Config(NOT_INCLUDED.into()));
         }
-        let mut config = Config::default();
-        config.listen = address;
-        config.http_threads = Some(NonZeroUsize::MIN);
+        let config = Config {
+            listen: address,
+            http_threads: Some(NonZeroUsize::MIN),
+            ..Config::default()
+        };
         let gate = Gate::new(&config);
         let revalidate = middleware::from_fn(async |request: Request, next: middleware::Next| {
             let conditions = conditions::of("/", &request);

@@ -13,8 +13,9 @@
 //! # }
 //! ```
 //!
-//! This crate re-exports [`Database`] and the rest of `ringlab-db`, with all its features. A program
-//! that serves no HTTP builds sooner if it depends on that crate instead.
+//! This crate re-exports [`Database`] and the rest of `ringlab-db`, with all its features. That
+//! crate's `Config` is [`DatabaseConfig`] here. A program that serves no HTTP builds sooner if it
+//! depends on that crate instead.
 //!
 //! An HTTP request passes through these modules in order, and then reaches the store:
 //!
@@ -27,6 +28,7 @@
 //! | `http` | routes and their formats; the rules behind them are in the core's `store::api` |
 
 mod server;
+mod config;
 mod validation;
 mod listener;
 mod workers;
@@ -36,6 +38,7 @@ mod http;
 mod dashboard;
 mod http_error;
 
+pub use config::Config;
 pub use dashboard::Dashboard;
 #[doc(hidden)]
 pub use dashboard::files::NOT_INCLUDED as DASHBOARD_NOT_INCLUDED;
@@ -44,6 +47,6 @@ pub use listener::Certificate;
 pub use ringlab_core::kv;
 #[doc(no_inline)]
 pub use ringlab_db::{
-    BackupError, Config, Database, Error, Peering, Tls, Watcher, offline, valkey,
+    BackupError, Config as DatabaseConfig, Database, Error, Peering, Tls, Watcher, offline, valkey,
 };
 pub use server::Server;

@@ -51,7 +51,8 @@ impl Server {
     #[doc(hidden)]
     pub async fn start_for_command(config: Config) -> Result<Self, Error> {
         validation::check(&config)?;
-        DirectoryUsers::of(&config).await_closing().await;
+        let database = config.database();
+        DirectoryUsers::of(&database).await_closing().await;
         let gate = Gate::new(&config);
         let mut listener = Listener::bind(&config, gate.clone())?;
         let port = config.peering.as_ref().map(PeerPort::bind).transpose()?;
@@ -59,7 +60,7 @@ impl Server {
             tracing::info!("listening for clients on {}", listener.address());
         }
         let workers = listener.workers();
-        let opening = workers.host(Store::open(&config, port.as_ref(), &gate));
+        let opening = workers.host(Store::open(&database, port.as_ref(), &gate));
         let store = listener.serve_while(opening).await?;
         // Replication takes more of a request's time than its connection does.
         let has_replicas = port.is_some()
@@ -158,7 +159,9 @@ async fn supervise(
             if let Some(Store::Ringlab(cluster)) = store.take() {
                 cluster.start_over(gate).await?;
             }
-            workers.host(Store::open(config, port, gate)).await
+            workers
+                .host(Store::open(&config.database(), port, gate))
+                .await
         };
         match reopened.await {
             Ok(opened) => {

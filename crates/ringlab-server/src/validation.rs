@@ -15,7 +15,7 @@ pub(crate) fn check(config: &Config) -> Result<(), Error> {
     if let Some(problem) = access_problem(config) {
         return Err(Error::Config(problem));
     }
-    config.check()?;
+    config.database().check(config.peering.as_ref())?;
     let problem = if config
         .http_threads
         .is_some_and(|count| count.get() > HTTP_THREADS_MAX)

@@ -58,12 +58,16 @@ pub(super) struct DataDir {
 
 impl DataDir {
     /// Locks the directory, and founds a cluster if it is empty and there is none `to_join`.
-    pub(super) fn open(config: &Config, to_join: Option<ClusterId>) -> Result<Self, Error> {
+    pub(super) fn open(
+        config: &Config,
+        peering: Option<&Peering>,
+        to_join: Option<ClusterId>,
+    ) -> Result<Self, Error> {
         let path = &config.data;
         let settings = founding_settings(config)?;
         // Refuse a foreign directory before creating the lock file in it.
         if Manifest::read(path)?.is_none() {
-            founding::check_usable(path, config.peering.as_ref())?;
+            founding::check_usable(path, peering)?;
         }
         let lock = Directory::open(path).map_err(|error| Error::directory(path, error))?;
         let mut has_lost_contacts = false;
@@ -71,7 +75,7 @@ impl DataDir {
             (Some(manifest), _) => manifest,
             (None, _) if !founding::existing_nodes(path)?.is_empty() => {
                 let manifest = founding::adopt(path)?;
-                match config.peering {
+                match peering {
                     // Until it has the contacts, a manifest would pass for that of a lone node.
                     Some(_) => has_lost_contacts = founding::has_peers(path, &manifest)?,
                     None => manifest.write(path)?,
@@ -81,11 +85,11 @@ impl DataDir {
             (None, Some(cluster)) => Manifest::new(cluster),
             (None, None) => {
                 permit::check(config).map_err(|problem| Error::data(path, problem))?;
-                let nodes = config.peering.as_ref().map_or(config.nodes, |_| Some(1));
+                let nodes = peering.map_or(config.nodes, |_| Some(1));
                 founding::begin(path, ClusterId(random()), nodes, settings, None)?
             }
         };
-        check_mode(config, &manifest)?;
+        check_mode(config, peering, &manifest)?;
         founding::finish(path).map_err(|error| Error::data(path, error))?;
         let node = |&id| NodeDir::new(path, manifest.cluster, NodeId(id));
         let founding = manifest.stamps.keys().find_map(|id| node(id).founding());
@@ -452,8 +456,12 @@ fn founding_settings(config: &Config) -> Result<ringlab_core::store::Config, Err
         .map_err(|error| Error::Config(super::explain_setting(&error)))
 }
 
-fn check_mode(config: &Config, manifest: &Manifest) -> Result<(), Error> {
-    match config.peering {
+fn check_mode(
+    config: &Config,
+    peering: Option<&Peering>,
+    manifest: &Manifest,
+) -> Result<(), Error> {
+    match peering {
         None if !manifest.peers.is_empty() => Err(Error::data(&config.data, Unprepared::NoPeering)),
         Some(_) if manifest.stamps.len() > 1 => Err(Error::data(
             &config.data,

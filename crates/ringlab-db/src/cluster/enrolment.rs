@@ -69,7 +69,7 @@ impl Enrolment<'_> {
         let discovery = |address: Option<&str>| Discovery {
             process: self.network.process,
             founders: options.founders().filter(|_| {
-                is_empty && permit::check_shared(config, self.cluster, address).is_ok()
+                is_empty && permit::check_shared(config, options, self.cluster, address).is_ok()
             }),
             members: Vec::new(),
         };
@@ -268,8 +268,12 @@ impl Enrolment<'_> {
                 {
                     // A process that is down may have the data, so that remedy comes first.
                     if survey.values().all(Result::is_ok)
-                        && let Err(problem) =
-                            permit::check_shared(self.config, self.cluster, Some(address))
+                        && let Err(problem) = permit::check_shared(
+                            self.config,
+                            self.options,
+                            self.cluster,
+                            Some(address),
+                        )
                     {
                         self.pause(problem).await;
                         continue;

@@ -21,8 +21,7 @@ const PERMIT: &str = ".may-found";
 
 impl Config {
     /// Allows one new cluster in the data directory `data`, which is created if it is missing. That is
-    /// needed with [`require_init`](Self::require_init), and to found a cluster of processes again
-    /// with the same secret.
+    /// needed with [`require_init`](Self::require_init).
     ///
     /// # Errors
     ///
@@ -47,12 +46,13 @@ pub(super) fn check(config: &Config) -> Result<(), Unprepared> {
 /// Like [`check`], for founding `cluster` with other processes. `address` is this one's, once known.
 pub(super) fn check_shared(
     config: &Config,
+    options: &Peering,
     cluster: ClusterId,
     address: Option<&str>,
 ) -> Result<(), String> {
-    let Some(options) = config.peering.as_ref().filter(|_| !has_permit(config)) else {
-        return check(config).map_err(|problem| problem.to_string());
-    };
+    if has_permit(config) {
+        return Ok(());
+    }
     let cause = match has_record(options, cluster, address) {
         Ok(false) => return check(config).map_err(|problem| problem.to_string()),
         Ok(true) => "this process has been a member of the cluster".to_owned(),
@@ -70,16 +70,24 @@ pub(super) fn check_shared(
     ))
 }
 
-/// Uses up the permit of a process that now has a node, and records its membership.
-pub(super) fn close(config: &Config, cluster: ClusterId, address: Option<&str>) {
+/// Uses up the permit of a process that now has a node.
+pub(super) fn use_up(config: &Config) {
     if has_permit(config)
         && let Err(error) = fs::remove_file(config.data.join(PERMIT))
     {
         tracing::warn!(%error, "cannot delete {PERMIT} in the data directory");
     }
+}
+
+/// Records that the process at `address` is a member of `cluster`.
+pub(super) fn record_membership(
+    config: &Config,
+    options: &Peering,
+    cluster: ClusterId,
+    address: &str,
+) {
     // Without `expect`, an existing secret never founds a cluster.
-    let options = config.peering.iter().find(|peers| peers.expect.is_some());
-    if let Some((options, address)) = options.zip(address)
+    if options.expect.is_some()
         && !is_within(&options.secret, &config.data)
         && let Err(error) = add_record(options, cluster, address)
         && !config.require_init

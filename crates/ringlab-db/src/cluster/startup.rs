@@ -10,7 +10,7 @@ use ringlab_core::store::supervision::{JoinProgress, Problem, REJOIN_DELAY};
 use tokio::time::sleep;
 
 use super::enrolment::Enrolment;
-use super::{Cluster, DataDir, Peers, RequestGate, StoppedNode, calls, settings};
+use super::{Cluster, DataDir, Peers, RequestGate, StoppedNode, calls, permit, settings};
 use crate::driver::Report;
 use crate::peer::{Network, Secret};
 use crate::{Config, Error, Peering, socket};
@@ -70,7 +70,8 @@ impl Cluster {
         let cluster = match port {
             Some(port) => start_peer(config, port, gate).await?,
             None => {
-                let open = |config: &Config| Self::open(config, DataDir::open(config, None)?, None);
+                let open =
+                    |config: &Config| Self::open(config, DataDir::open(config, None, None)?, None);
                 Arc::new(blocking(config, open).await?)
             }
         };
@@ -218,7 +219,11 @@ async fn start_peer(
         let expected = options.expect.filter(is_founding).unwrap_or(0);
 
         let peers = Peers::new(local.clone(), network.clone(), tasks);
-        let open = |config: &Config| Cluster::open(config, data_dir, Some(peers));
+        let owned = options.clone();
+        let open = move |config: &Config| {
+            permit::record_membership(config, &owned, data_dir.cluster(), &peers.local.address);
+            Cluster::open(config, data_dir, Some(peers))
+        };
         let cluster = Arc::new(blocking(config, open).await?);
         network.spawn(calls::serve(Arc::downgrade(&cluster), requests));
         network.connect(local, &contacts);
@@ -268,7 +273,7 @@ fn open_files(config: &Config, options: &Peering) -> Result<(DataDir, Secret), E
         if !options.join.is_empty() {
             return Err(missing());
         }
-        let data_dir = DataDir::open(config, None)?;
+        let data_dir = DataDir::open(config, Some(options), None)?;
         if data_dir.contacts().len() > 1 || data_dir.has_lost_contacts() {
             return Err(missing());
         }
@@ -280,7 +285,7 @@ fn open_files(config: &Config, options: &Peering) -> Result<(DataDir, Secret), E
         );
         return Ok((data_dir, secret));
     };
-    let data_dir = DataDir::open(config, Some(secret.cluster))?;
+    let data_dir = DataDir::open(config, Some(options), Some(secret.cluster))?;
     let problem = if data_dir.cluster() != secret.cluster {
         format!(
             "it holds cluster {:016x}, but {} is the secret of cluster {:016x}; check both paths; \

@@ -2,6 +2,7 @@
 #![cfg(test)]
 
 mod backup;
+mod config;
 
 use ringlab_db::{Config, Database};
 use tempfile::TempDir;

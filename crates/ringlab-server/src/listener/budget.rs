@@ -88,8 +88,10 @@ mod tests {
     #[test]
     fn any_number_of_threads_leaves_files_to_the_nodes_or_is_refused() {
         for threads in 0..=256 {
-            let mut config = Config::default();
-            config.http_threads = NonZeroUsize::new(threads);
+            let config = Config {
+                http_threads: NonZeroUsize::new(threads),
+                ..Config::default()
+            };
             let budget = Budget::new(&config, 1024, 512);
             assert_eq!(budget.is_ok(), threads <= 128);
             if let Ok(budget) = budget {

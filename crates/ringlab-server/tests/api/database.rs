@@ -21,14 +21,14 @@ use crate::harness::TestServer;
 const TIMEOUT: Duration = Duration::from_secs(90);
 
 async fn reopen(config: &Config) -> Database {
-    Database::with_config(config.clone()).await.unwrap()
+    Database::with_config(config.database()).await.unwrap()
 }
 
 #[test]
 fn a_directory_passes_between_a_database_and_a_server_but_is_never_shared() {
     let (runtime, mut server) = (Runtime::new().unwrap(), TestServer::stopped(3));
     let config = server.config.clone();
-    let open = || runtime.block_on(Database::with_config(config.clone()));
+    let open = || runtime.block_on(Database::with_config(config.database()));
     let db = open().unwrap();
     let options = WriteOptions::new().content_type("text/plain");
     runtime.block_on(db.put_with("a", "1", options)).unwrap();
@@ -119,7 +119,7 @@ fn errors_advise_what_a_program_can_do() {
 
         let mut config = server.config.clone();
         (config.data, config.require_init) = (server.scratch.path().join("new"), true);
-        let error = Database::with_config(config.clone()).await.unwrap_err();
+        let error = Database::with_config(config.database()).await.unwrap_err();
         assert!(!error.is_in_use());
         assert!(
             error.to_string().contains("`Config::allow_founding`"),
@@ -208,7 +208,9 @@ fn close_finishes_concurrent_increments_exactly_once() {
         }
         all.sort_unstable();
         assert_eq!(all, Vec::from_iter(1..=all.len() as i64));
-        let db = Database::with_config(server.config.clone()).await.unwrap();
+        let db = Database::with_config(server.config.database())
+            .await
+            .unwrap();
         assert_eq!(db.increment("count", 0).await, Ok(all.len() as i64));
         db.close().await;
     });

@@ -147,13 +147,13 @@ fn an_abandoned_call_holds_up_no_other() {
     let mut server = TestServer::stopped(1);
     // A close that waited for a parked call would count as hanging.
     server.config.shutdown_timeout = 2 * TIMEOUT;
-    check_calls(&finish(Database::with_config(server.config.clone())).unwrap());
+    check_calls(&finish(Database::with_config(server.config.database())).unwrap());
 }
 
 #[test]
 fn an_abandoned_open_or_close_frees_the_directory() {
     let server = TestServer::stopped(1);
-    let open = || Database::with_config(server.config.clone());
+    let open = || Database::with_config(server.config.database());
     let mut leftovers = Leftovers::default();
     at_each_await_point(|polls, fate| {
         let mut opening = Leftovers::default();

@@ -9,7 +9,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_core::{RngCore, SeedableRng};
 use ringlab_core::Cluster;
 use ringlab_server::kv::{self, Condition, ListOptions, WriteOptions};
-use ringlab_server::{Database, valkey};
+use ringlab_server::{Database, DatabaseConfig, valkey};
 use ringlab_testkit::Node;
 use serde_json::json;
 use tokio::runtime::Runtime;
@@ -253,18 +253,16 @@ fn key_list(keys: impl IntoIterator<Item = kv::Bytes>) -> String {
     json!(Vec::from_iter(keys.into_iter().map(text))).to_string()
 }
 
-/// Compares a database on `unused`'s store, and `cluster` if there is one, with `server`. Returns the
+/// Compares a database with `config`, and `cluster` if there is one, with `server`. Returns the
 /// error codes that occurred.
 fn compare(
     seed: u64,
     server: &TestServer,
-    unused: &TestServer,
+    config: DatabaseConfig,
     mut cluster: Option<Cluster>,
 ) -> BTreeSet<String> {
     let runtime = Runtime::new().unwrap();
-    let db = runtime
-        .block_on(Database::with_config(unused.config.clone()))
-        .unwrap();
+    let db = runtime.block_on(Database::with_config(config)).unwrap();
     let mut reads = [(); 3].map(|()| vec![LastRead::default(); KEYS.len()]);
     let mut codes = BTreeSet::new();
     for (number, step) in program(seed).iter().enumerate() {
@@ -288,7 +286,12 @@ fn a_database_and_a_cluster_give_the_servers_answers() {
     for seed in 0..4 {
         let cluster = Cluster::builder().nodes(["a", "b", "c"]).build().unwrap();
         let (server, unused) = (TestServer::new(3), TestServer::stopped(3));
-        codes.extend(compare(seed, &server, &unused, Some(cluster)));
+        codes.extend(compare(
+            seed,
+            &server,
+            unused.config.database(),
+            Some(cluster),
+        ));
     }
     for code in [
         "bad_request",
@@ -308,12 +311,12 @@ mod real_services {
     #[ignore = "nightly: needs other servers"]
     fn a_database_on_valkey_gives_the_gateways_answers() {
         let nodes = [(); 2].map(|()| Node::start(&["--appendonly", "yes"]));
-        let [mut server, unused] = nodes.each_ref().map(|node| {
-            let mut server = TestServer::stopped(1);
-            server.config.backend = Some(valkey::Options::new(node.url()));
-            server
-        });
-        server.start();
-        assert!(compare(0, &server, &unused, None).contains("precondition_failed"));
+        let [for_server, for_database] = nodes
+            .each_ref()
+            .map(|node| valkey::Options::new(node.url()));
+        let server = TestServer::with(1, |config| config.backend = Some(for_server));
+        let mut config = DatabaseConfig::default();
+        config.backend = Some(for_database);
+        assert!(compare(0, &server, config, None).contains("precondition_failed"));
     }
 }
