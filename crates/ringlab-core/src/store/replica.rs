@@ -10,27 +10,30 @@ pub mod journal;
 
 mod background_sync;
 mod damage;
+mod data_loss;
 mod dedup;
+mod disk_health;
+mod disk_timer;
 mod durability;
+mod group_commit;
 pub(super) mod hint_storage;
 mod in_memory;
+mod issuer;
 mod read_failures;
+mod salvage_queue;
+mod storage_errors;
 mod unmerged;
 mod upkeep;
 mod watermarks;
 
-use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use smallvec::SmallVec;
-
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
-use crate::sorted::SortedSet;
 use crate::store::model::pair::Key;
 use crate::store::model::settings::{BucketCount, Merge};
-use crate::store::model::version::{Actor, Dot, Siblings};
+use crate::store::model::version::{Actor, Siblings};
 use crate::store::protocol::layout::Step;
 use crate::store::protocol::merkle::{self, Tree, TreeCache};
 use crate::store::protocol::outbox::Outbox;
@@ -41,27 +44,30 @@ use crate::store::replica::handoff::Hints;
 use crate::store::replica::journal::{Entry, Journal};
 use crate::store::storage::disk::Disk;
 use crate::store::storage::{
-    Batch, Joined, Lsm, LsmError, RangeSet, SLICE_BYTES, Storage, StorageEngine, TombstoneScan,
-    Tombstones, Work,
+    Batch, Joined, Lsm, RangeSet, SLICE_BYTES, Storage, StorageEngine, TombstoneScan, Tombstones,
+    Work,
 };
 use crate::time::Instant;
 
-use self::background_sync::BackgroundSync;
 pub(crate) use self::damage::Damage;
+pub(crate) use self::data_loss::{millionths, single_token};
 pub use self::dedup::DEDUP_WINDOW;
 use self::dedup::WriteDedup;
-use self::durability::DiskState;
+use self::disk_health::DiskHealth;
+use self::disk_timer::DiskTimer;
 pub use self::durability::{
     DISK_FULL_RETRY_INTERVAL, RESYNC_RETRY_INTERVAL, WORK_BYTES, WORK_INTERVAL,
 };
-pub(crate) use self::durability::{SLICE_INTERVAL, lsm_settings, millionths, single_token};
-pub(crate) use self::read_failures::ReadFailure;
-pub(crate) use self::read_failures::Retry;
+pub(crate) use self::durability::{SLICE_INTERVAL, lsm_settings};
+pub use self::group_commit::APPENDS_WAITING_MAX;
+use self::group_commit::GroupCommit;
+use self::issuer::Issuer;
+pub(crate) use self::issuer::actor_epoch;
+use self::read_failures::ReadRetries;
+pub(crate) use self::read_failures::{ReadFailure, Retry};
+use self::salvage_queue::SalvageQueue;
 use self::upkeep::Upkeep;
 pub(crate) use self::watermarks::Watermarks;
-
-/// Maximum number of replies waiting for a sync. At the limit, the replica declines writes.
-pub const APPENDS_WAITING_MAX: usize = 65_536;
 
 /// A replica and its data.
 #[derive(Clone, Debug)]
@@ -76,44 +82,14 @@ pub(crate) struct Replica<D> {
     trees: TreeCache,
     /// The unfinished scan of the current tombstone GC round.
     tombstone_scan: Option<TombstoneScan>,
-    /// The process generation. It advances on restart and after data loss.
-    generation: u64,
-    actor: Actor,
-    /// A random offset of the layout version in `actor`. See [`Self::randomize_actors`].
-    actor_salt: u64,
-    /// The last dot counter assigned. It is shared by all actors and never reset, because hints
-    /// keep their actors when the node's own actor changes.
-    counter: u64,
-    sibling_bytes_max: u64,
+    issuer: Issuer,
     dedup: WriteDedup,
-    /// Messages to send after the next successful sync.
-    pending_replies: VecDeque<(NodeId, Message)>,
-    /// Tokens of the records modified since the last sync began.
-    unsynced: BTreeSet<Token>,
-    appends: u64,
-    /// The number of appends that have been synced.
-    durable_appends: u64,
-    /// Whether a requested sync is outstanding.
-    sync_requested: bool,
-    background_sync: Option<BackgroundSync>,
-    state: DiskState,
-    /// Storage errors to handle after the current input.
-    storage_errors: Vec<LsmError>,
-    read_failure: Option<ReadFailure>,
-    /// Whether an error has ended a recount.
-    has_recount_failed: bool,
+    commit: GroupCommit,
+    health: DiskHealth,
+    read_retries: ReadRetries,
     damage: Damage,
-    /// Corrupt files to rewrite once the corruption is journaled.
-    files_to_salvage: SortedSet<String>,
-    /// The number of salvage attempts that failed on a full disk.
-    salvage_failures: u32,
-    /// When to retry. Set on the sync after a failure, so the attempt's own duration is excluded.
-    salvage_retry_at: Option<Instant>,
-    /// Whether the next disk timer should continue a salvage.
-    salvage_paused: bool,
-    /// Tokens of malformed records to erase once the corruption is journaled.
-    to_erase: SortedSet<Token>,
-    work_scheduled: bool,
+    salvage: SalvageQueue,
+    timer: DiskTimer,
     upkeep: Upkeep,
 }
 
@@ -132,29 +108,14 @@ impl<D: Disk> Replica<D> {
             hint_ages_journaled_at: Instant::ZERO,
             trees: TreeCache::default(),
             tombstone_scan: None,
-            generation,
-            actor,
-            actor_salt: 0,
-            counter: 0,
-            sibling_bytes_max: u64::MAX,
+            issuer: Issuer::new(actor, generation),
             dedup: WriteDedup::default(),
-            pending_replies: VecDeque::new(),
-            unsynced: BTreeSet::new(),
-            appends: 0,
-            durable_appends: 0,
-            sync_requested: false,
-            background_sync: None,
-            state: DiskState::Healthy,
-            storage_errors: Vec::new(),
-            read_failure: None,
-            has_recount_failed: false,
+            commit: GroupCommit::default(),
+            health: DiskHealth::default(),
+            read_retries: ReadRetries::default(),
             damage: Damage::new(corrupt_ranges),
-            files_to_salvage: SortedSet::new(),
-            salvage_failures: 0,
-            salvage_retry_at: None,
-            salvage_paused: false,
-            to_erase: SortedSet::new(),
-            work_scheduled: false,
+            salvage: SalvageQueue::default(),
+            timer: DiskTimer::default(),
             upkeep: Upkeep::default(),
         }
     }
@@ -173,28 +134,25 @@ impl<D: Disk> Replica<D> {
     /// Switches to a new actor before receiving ranges. The transferred data may lack dots that
     /// this node assigned when it last owned them.
     pub(crate) const fn renew_actor(&mut self, version: u64) {
-        self.actor.since = actor_epoch(self.generation, version + self.actor_salt);
+        self.issuer.renew_actor(version);
     }
 
     /// Adds 31 random bits to this run's actors. An older copy of the disk repeats generations, and
     /// would otherwise repeat their dots. Call this once, before storing anything.
     pub(crate) const fn randomize_actors(&mut self, entropy: u64) {
-        self.actor_salt = entropy % (1 << 31);
-        self.actor.since += self.actor_salt;
-        self.hints.skip_ids(self.actor_salt);
+        let salt = self.issuer.replace_salt(entropy);
+        self.hints.skip_ids(salt);
     }
 
     /// Replaces those random bits in a running replica.
     pub(crate) fn replace_actors(&mut self, entropy: u64) {
-        self.actor.since -= self.actor_salt;
-        self.actor_salt = entropy % (1 << 31);
-        self.actor.since += self.actor_salt;
-        self.hints.replace_actors(self.actor_salt);
+        let salt = self.issuer.replace_salt(entropy);
+        self.hints.replace_actors(salt);
     }
 
     /// Makes the counters of all later dots exceed `floor`.
     pub(crate) fn advance_counter(&mut self, floor: u64) {
-        self.counter = self.counter.max(floor);
+        self.issuer.advance_counter(floor);
     }
 
     pub(crate) const fn storage_mut(&mut self) -> &mut Storage<Lsm<D>> {
@@ -210,7 +168,7 @@ impl<D: Disk> Replica<D> {
     }
 
     pub(crate) const fn generation(&self) -> u64 {
-        self.generation
+        self.issuer.generation()
     }
 
     /// Returns the versions of `key`, or `None` after a storage error.
@@ -221,7 +179,7 @@ impl<D: Disk> Replica<D> {
 
     /// Returns the versions of `key`, if [`Self::read`] would send them at once, and without reading the disk.
     pub(crate) fn synced_record(&self, key: &Key) -> Option<Siblings> {
-        if self.is_unsynced(key.token()) {
+        if self.commit.is_unsynced(key.token()) {
             return None;
         }
         self.storage.get_cached(key)
@@ -248,11 +206,10 @@ impl<D: Disk> Replica<D> {
             // An empty record would count towards R, although the key may have a value here.
             None => Message::Declined { request },
         };
-        if !self.is_unsynced(key.token()) {
+        if !self.commit.is_unsynced(key.token()) {
             out.send(from, reply);
-        } else if self.pending_replies.len() < APPENDS_WAITING_MAX {
-            self.pending_replies.push_back((from, reply));
-            self.request_sync(out);
+        } else if self.commit.has_room_for_reply() {
+            self.commit.reply_after_sync(from, reply, out);
         } else {
             out.send(from, Message::Declined { request });
         }
@@ -293,7 +250,7 @@ impl<D: Disk> Replica<D> {
             return None;
         }
         let existing = match intended {
-            None => self.get(key).map(|cell| (cell, self.actor)),
+            None => self.get(key).map(|record| (record, self.issuer.actor())),
             Some(intended) => Some(self.hints.record_and_actor(key, intended)),
         };
         // A write must not supersede one with a higher fencing token.
@@ -309,7 +266,9 @@ impl<D: Disk> Replica<D> {
         };
         // A refusal is final for the request. After `Declined`, the coordinator tries another
         // issuer.
-        let added = self.add_version(request, &mut siblings, actor, write);
+        let added = self
+            .issuer
+            .add_version(request, &mut siblings, actor, write);
         let (dot, unread) = added.map_err(|refusal| out.send(from, refusal)).ok()?;
         out.trace(|| Event::DotAssigned { request, dot });
         let Some((record, _)) = self.store(key, intended, &siblings, out) else {
@@ -329,93 +288,15 @@ impl<D: Disk> Replica<D> {
         Some(siblings)
     }
 
-    /// Assigns a dot to `write`, and adds it to `siblings`. Returns that dot and those of the versions that
-    /// the writer has not read, or else the reply that refuses the request.
-    fn add_version(
-        &mut self,
-        request: RequestId,
-        siblings: &mut Siblings,
-        actor: Actor,
-        write: &NewVersion,
-    ) -> Result<(Dot, SmallVec<[Dot; 2]>), Message> {
-        let mut context = write.context.clone();
-        siblings.extend_to_renewals(&mut context);
-        let mut unread: SmallVec<[Dot; 2]> = siblings.unread(&context).collect();
-        let versions = unread.len() as u32 + 1;
-        let limit = write.siblings_max;
-        if write.merge == Merge::LastWriterWins && context.has_origins() {
-            // A renewal is no later write than its origin, so it wins over nothing.
-            unread.clear();
-        } else if write.merge == Merge::LastWriterWins {
-            // The write replaces everything that is here, so no limit on siblings can apply.
-            context.join(&siblings.context());
-        } else if versions > limit {
-            return Err(Message::TooManySiblings {
-                request,
-                siblings: versions,
-                limit,
-            });
-        } else if let Some(bytes) = self.oversized_siblings(siblings, &unread, write) {
-            return Err(Message::SiblingsTooLarge {
-                request,
-                siblings: versions,
-                bytes,
-                limit: self.sibling_bytes_max,
-            });
-        }
-        // A forged context, or one from before a wipe, can contain counters that were never
-        // assigned. Skip past them so that the new dot does not appear to be superseded.
-        let highest_seen = siblings.counter_of(actor);
-        let highest_seen = highest_seen.max(write.context.counter_of(actor));
-        // Under last-writer-wins the counters are timestamps, and so are in order already.
-        let floor = match write.merge {
-            Merge::LastWriterWins => 0,
-            _ => siblings.counter_floor(&context, write.clock_pairs as usize),
-        };
-        self.counter = self.counter.max(highest_seen).max(floor) + 1;
-        let dot = Dot {
-            actor,
-            counter: self.counter,
-        };
-        siblings.write_with(
-            dot,
-            context,
-            write.value.clone(),
-            write.clock_pairs as usize,
-        );
-        Ok((dot, unread))
-    }
-
-    /// Returns the total size of the values that `write` would leave, if it exceeds the limit. A
-    /// write that adds no value, or leaves only its own, is always accepted.
-    fn oversized_siblings(
-        &self,
-        existing: &Siblings,
-        unread: &[Dot],
-        write: &NewVersion,
-    ) -> Option<u64> {
-        let kept = existing
-            .versions()
-            .iter()
-            .filter(|version| unread.contains(&version.dot));
-        let kept: usize = kept
-            .filter_map(|version| version.value.as_ref())
-            .map(|value| value.bytes().len())
-            .sum();
-        let bytes = (kept + write.value.as_ref()?.bytes().len()) as u64;
-        (kept > 0 && bytes > self.sibling_bytes_max).then_some(bytes)
-    }
-
     /// Limits the total size of a key's siblings. There is no limit until this is called.
     pub(crate) const fn limit_sibling_bytes(&mut self, limit: u64) {
-        self.sibling_bytes_max = limit;
+        self.issuer.limit_sibling_bytes(limit);
     }
 
     /// Requests a sync, and returns an ID that is durable once all earlier writes are.
     pub(crate) fn barrier(&mut self, out: &mut Outbox<'_>) -> AppendId {
         // Appends become durable in order, so an empty one stands for all before it.
-        self.append(Record::Cells([].into()), None, out);
-        AppendId(self.appends - 1)
+        self.append(Record::Cells([].into()), None, out)
     }
 
     /// Stores versions whose dots another node assigned, and acknowledges after the next sync. A write
@@ -530,7 +411,7 @@ impl<D: Disk> Replica<D> {
         // The caller appends nothing in this case, but the records that did fit must still be
         // synced.
         if !is_complete {
-            self.request_sync(out);
+            self.commit.request_sync(out);
         }
         is_complete
     }
@@ -551,7 +432,7 @@ impl<D: Disk> Replica<D> {
         {
             Ok(tree) => tree,
             Err(error) => {
-                durability::push_error(&mut self.storage_errors, error);
+                self.health.queue_error(error);
                 None
             }
         }
@@ -736,7 +617,7 @@ impl<D: Disk> Replica<D> {
     fn join(&mut self, key: &Key, siblings: &Siblings) -> Option<Siblings> {
         // Reads of this token now wait for the next sync, so that none returns what a crash could
         // undo.
-        self.unsynced.insert(key.token());
+        self.commit.mark_unsynced(key.token());
         self.merge(key, siblings)
     }
 
@@ -767,9 +648,4 @@ impl<D: Disk> Replica<D> {
             _ => self.trees.clear(),
         }
     }
-}
-
-/// Packs a generation and a layout version into [`Actor::since`], ordered by generation first.
-pub(crate) const fn actor_epoch(generation: u64, version: u64) -> u64 {
-    generation << 32 | version
 }

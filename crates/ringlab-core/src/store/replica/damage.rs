@@ -14,7 +14,7 @@ pub(crate) struct Damage {
     is_restored: bool,
     has_bad_sectors: bool,
     /// Whether a file has been found corrupt during the current input.
-    pub(super) has_new_corrupt_file: bool,
+    has_new_corrupt_file: bool,
     /// The values of a restored disk that are being set aside.
     pub(super) unmerged: Unmerged,
 }
@@ -77,6 +77,14 @@ impl Damage {
 
     pub(super) const fn mark_bad_sectors(&mut self) {
         self.has_bad_sectors = true;
+    }
+
+    pub(super) const fn mark_new_corrupt_file(&mut self) {
+        self.has_new_corrupt_file = true;
+    }
+
+    pub(super) fn take_new_corrupt_file(&mut self) -> bool {
+        std::mem::take(&mut self.has_new_corrupt_file)
     }
 
     /// Ends the resync, which repairs the data but not the disk.

@@ -63,7 +63,7 @@ impl<D: Disk> Replica<D> {
         }
         if self.journal_needs_compaction(out.now) {
             // The journal is compacted after a sync, which an idle node would never request.
-            self.request_sync(out);
+            self.commit.request_sync(out);
         }
     }
 
@@ -138,7 +138,7 @@ impl<D: Disk> Replica<D> {
         out: &mut Outbox<'_>,
     ) -> Record {
         // A fallback answers reads from its hints, and those must wait for the sync too.
-        self.unsynced.insert(hint_key.0.token());
+        self.commit.mark_unsynced(hint_key.0.token());
         self.hints.insert(&hint_key, siblings, age, out);
         // A journal entry replaces the earlier one of its hint, so it must hold the merged
         // versions.

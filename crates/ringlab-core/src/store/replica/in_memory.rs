@@ -39,7 +39,7 @@ impl<D: Disk> Replica<D> {
                 self.store_hint(key, &hint.siblings, hint.age, out);
             }
         }
-        self.commit()
+        self.sync_logs()
     }
 
     /// Deletes all hints, and syncs the journal so that a restart does not restore them.
@@ -50,7 +50,7 @@ impl<D: Disk> Replica<D> {
         for hint_key in self.hints.expire_all(out) {
             self.journal.write(&Entry::HintRemoved(hint_key));
         }
-        self.commit()
+        self.sync_logs()
     }
 
     /// Replaces the expired values of the `needed` records with tombstones, and purges `garbage`.
@@ -69,7 +69,7 @@ impl<D: Disk> Replica<D> {
             self.purge(key, record);
         }
         // This also syncs the journal, so that a restart cannot bring back a delivered hint.
-        self.commit()
+        self.sync_logs()
     }
 
     /// Returns `record` with `write` as a new version of this node's actor, unless it is refused.
@@ -78,7 +78,10 @@ impl<D: Disk> Replica<D> {
         mut record: Siblings,
         write: &NewVersion,
     ) -> Option<Siblings> {
-        let added = self.add_version(RequestId::default(), &mut record, self.actor, write);
+        let actor = self.issuer.actor();
+        let added = self
+            .issuer
+            .add_version(RequestId::default(), &mut record, actor, write);
         added.is_ok().then_some(record)
     }
 

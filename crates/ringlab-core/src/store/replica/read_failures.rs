@@ -43,9 +43,82 @@ pub(crate) enum Retry {
     BadSectors,
 }
 
+/// Tracks one failed read at a time, and the recount that it has interrupted.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ReadRetries {
+    failure: Option<ReadFailure>,
+    /// Whether an error has ended a recount.
+    has_recount_failed: bool,
+}
+
+impl ReadRetries {
+    const fn failure(&self) -> Option<&ReadFailure> {
+        self.failure.as_ref()
+    }
+
+    /// Schedules the first retry of a read, unless another one is being retried. Replacing that would
+    /// reset its retries, and a bad sector might never be given up.
+    fn start(
+        &mut self,
+        error: DiskError,
+        file: &str,
+        block: Option<&Corruption>,
+        out: &mut Outbox<'_>,
+    ) {
+        if self.failure.is_some() {
+            return;
+        }
+        let retry_at = out.now + FIRST_RETRY_DELAY;
+        out.set_timer(TimerId::ReadRetry, retry_at);
+        self.failure = Some(ReadFailure {
+            error,
+            ranges: block.map_or_else(|| RangeSet::default().complement(), |at| at.range.into()),
+            file: file.to_owned(),
+            block: block.cloned(),
+            retries: 0,
+            retry_at,
+        });
+    }
+
+    fn due(&mut self, now: Instant) -> Option<&mut ReadFailure> {
+        self.failure
+            .as_mut()
+            .filter(|failure| failure.retry_at <= now)
+    }
+
+    /// Stops the retries, and returns the block that had failed.
+    fn stop(&mut self) -> Option<Corruption> {
+        self.failure.take()?.block
+    }
+
+    /// Like [`Self::stop`], but goes on retrying a whole file.
+    fn give_up_block(&mut self) -> Option<Corruption> {
+        self.failure
+            .take_if(|failure| failure.block.is_some())?
+            .block
+    }
+
+    pub(super) const fn set_recount_failed(&mut self, has_failed: bool) {
+        self.has_recount_failed = has_failed;
+    }
+
+    fn take_failed_recount(&mut self) -> bool {
+        std::mem::take(&mut self.has_recount_failed)
+    }
+}
+
+impl ReadFailure {
+    /// Counts a failed retry, and schedules the next.
+    fn back_off(&mut self, out: &mut Outbox<'_>) {
+        self.retries = self.retries.saturating_add(1);
+        self.retry_at = out.now + doubled(FIRST_RETRY_DELAY, self.retries.min(DOUBLINGS_MAX));
+        out.set_timer(TimerId::ReadRetry, self.retry_at);
+    }
+}
+
 impl<D: Disk> Replica<D> {
     pub(crate) const fn read_failure(&self) -> Option<&ReadFailure> {
-        self.read_failure.as_ref()
+        self.read_retries.failure()
     }
 
     /// Returns whether the bytes of a block that the engine has reported were read and failed their
@@ -54,7 +127,7 @@ impl<D: Disk> Replica<D> {
         match self.storage.engine().is_block_intact(block) {
             Ok(false) => return true,
             // The read failed only for a moment, so the work that it interrupted can continue.
-            Ok(true) if self.read_failure.is_none() => self.resume_after_read_failure(out),
+            Ok(true) if self.read_failure().is_none() => self.resume_after_read_failure(out),
             Ok(true) => self.keep_recounting(),
             Err(error) => self.note_read_failure(error, &block.file, Some(block), out),
         }
@@ -69,37 +142,19 @@ impl<D: Disk> Replica<D> {
         out: &mut Outbox<'_>,
     ) {
         self.keep_recounting();
-        // One failure is tracked at a time. Replacing it would reset its retries, and a bad sector
-        // might never be given up.
-        if self.read_failure.is_some() {
-            return;
-        }
-        let retry_at = out.now + FIRST_RETRY_DELAY;
-        out.set_timer(TimerId::ReadRetry, retry_at);
-        self.read_failure = Some(ReadFailure {
-            error,
-            ranges: block.map_or_else(|| RangeSet::default().complement(), |at| at.range.into()),
-            file: file.to_owned(),
-            block: block.cloned(),
-            retries: 0,
-            retry_at,
-        });
+        self.read_retries.start(error, file, block, out);
     }
 
     /// Tries the failed read again, if there is one and that is due.
     pub(crate) fn retry_read(&mut self, out: &mut Outbox<'_>) -> Option<Retry> {
-        let failure = self.read_failure.as_mut();
-        let failure = failure.filter(|failure| failure.retry_at <= out.now)?;
+        let failure = self.read_retries.due(out.now)?;
         let engine = self.storage.engine();
         let result = match &failure.block {
             Some(block) => engine.is_block_intact(block),
             None => engine.check_readable(&failure.file).map(|()| true),
         };
         let Ok(is_intact) = result else {
-            failure.retries = failure.retries.saturating_add(1);
-            failure.retry_at =
-                out.now + doubled(FIRST_RETRY_DELAY, failure.retries.min(DOUBLINGS_MAX));
-            out.set_timer(TimerId::ReadRetry, failure.retry_at);
+            failure.back_off(out);
             // A disk with one bad sector tends to have more, and waiting for each would take too
             // long.
             let has_lasted =
@@ -111,8 +166,7 @@ impl<D: Disk> Replica<D> {
                 _ => Retry::Unreadable,
             });
         };
-        let block = self.read_failure.take().and_then(|failure| failure.block);
-        match block {
+        match self.read_retries.stop() {
             Some(block) if !is_intact => self.handle_corruption(block, out),
             _ => self.resume_after_read_failure(out),
         }
@@ -121,8 +175,7 @@ impl<D: Disk> Replica<D> {
 
     /// Treats the unreadable block as corrupt. Other replicas must be known to have its records.
     pub(crate) fn give_up_sectors(&mut self, out: &mut Outbox<'_>) {
-        let failure = self.read_failure.take_if(|failure| failure.block.is_some());
-        if let Some(block) = failure.and_then(|failure| failure.block) {
+        if let Some(block) = self.read_retries.give_up_block() {
             self.damage.mark_bad_sectors();
             self.handle_corruption(block, out);
         }
@@ -136,7 +189,7 @@ impl<D: Disk> Replica<D> {
 
     /// Starts over a recount that the failure has ended.
     fn keep_recounting(&mut self) {
-        if std::mem::take(&mut self.has_recount_failed) {
+        if self.read_retries.take_failed_recount() {
             self.storage.start_recount();
         }
     }

@@ -15,7 +15,7 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::disk::Disk;
-use crate::store::storage::{LsmError, RangeSet, SLICE_BYTES};
+use crate::store::storage::{Lsm, LsmError, RangeSet, SLICE_BYTES, Storage};
 
 use super::Replica;
 
@@ -36,10 +36,90 @@ pub(super) struct Unmerged {
     postponed: RangeSet,
 }
 
+impl Unmerged {
+    fn unexamined(&self, tokens: &RangeSet) -> RangeSet {
+        tokens.difference(&self.examined)
+    }
+
+    const fn postponed(&self) -> &RangeSet {
+        &self.postponed
+    }
+
+    fn postpone(&mut self, ranges: &RangeSet) {
+        self.postponed = self.postponed.union(ranges);
+    }
+
+    fn cancel_deletion(&mut self, ranges: &RangeSet) {
+        self.postponed = self.postponed.difference(ranges);
+    }
+
+    /// Returns the examined part of `ranges`, which is no longer postponed. Call [`Self::write`] first.
+    fn take_deletable(&mut self, ranges: &RangeSet) -> RangeSet {
+        let deletable = ranges.intersection(&self.examined);
+        self.cancel_deletion(&deletable);
+        deletable
+    }
+
+    /// Drops the collected records in `ranges`, and returns their size. They are still stored, and
+    /// will be examined again.
+    fn discard_unwritten(&mut self, ranges: &RangeSet) -> usize {
+        let records = self
+            .records
+            .extract_if(.., |key, _| ranges.contains(key.token()));
+        let bytes = records
+            .map(|(key, record)| key.bytes().len() + record.len())
+            .sum();
+        if bytes > 0 {
+            self.bytes -= bytes;
+            self.examined = self.examined.difference(ranges);
+        }
+        bytes
+    }
+
+    fn examine_slice<D: Disk>(
+        &mut self,
+        storage: &mut Storage<Lsm<D>>,
+        tokens: &RangeSet,
+        remote: &[(Key, Siblings)],
+        mut budget: u64,
+    ) -> Result<RangeSet, LsmError> {
+        // The collected records are in memory, so they are written out before more are added.
+        if self.bytes >= FILE_BYTES {
+            self.write(storage)?;
+        }
+        let remote: SortedMap<_, _> = remote.iter().map(|(key, record)| (key, record)).collect();
+        let mut remaining = self.unexamined(tokens);
+        let mut collect = |key: &Key, local: &Siblings| {
+            let is_superseded = remote.get(key).is_some_and(|&remote| {
+                let mut merged = remote.clone();
+                merged.join(local);
+                merged == *remote
+            });
+            // A record with only tombstones has nothing that an operator could recover.
+            if !is_superseded && local.values().next().is_some() {
+                let mut encoded = Vec::new();
+                local.encode(&mut encoded);
+                self.bytes += key.bytes().len() + encoded.len();
+                self.records.insert(key.clone(), encoded);
+            }
+        };
+        storage.try_scan(&mut remaining, &mut budget, &mut collect)?;
+        self.examined = self.examined.union(&tokens.difference(&remaining));
+        Ok(remaining)
+    }
+
+    /// Writes the collected records to a synced file.
+    fn write<D: Disk>(&mut self, storage: &mut Storage<Lsm<D>>) -> Result<(), LsmError> {
+        storage.engine_mut().write_aside(&self.records)?;
+        (self.records, self.bytes) = Default::default();
+        Ok(())
+    }
+}
+
 impl<D: Disk> Replica<D> {
     /// Returns the part of `tokens` that [`Self::collect_unmerged`] has yet to examine.
     pub(crate) fn unexamined(&self, tokens: &RangeSet) -> RangeSet {
-        tokens.difference(&self.damage.unmerged.examined)
+        self.damage.unmerged.unexamined(tokens)
     }
 
     /// Collects the values in a slice of `tokens` that `remote`, another replica's records there, does not
@@ -49,7 +129,8 @@ impl<D: Disk> Replica<D> {
         tokens: &RangeSet,
         remote: &[(Key, Siblings)],
     ) -> Option<RangeSet> {
-        let remaining = self.examine_slice(tokens, remote, EXAMINED_BYTES);
+        let unmerged = &mut self.damage.unmerged;
+        let remaining = unmerged.examine_slice(&mut self.storage, tokens, remote, EXAMINED_BYTES);
         self.ok_or_queue_error(remaining)
     }
 
@@ -59,26 +140,26 @@ impl<D: Disk> Replica<D> {
     pub(crate) fn prepare_to_delete(&mut self, ranges: &RangeSet) -> Option<RangeSet> {
         // Any other node deletes only ranges that their new owners have confirmed.
         if !self.damage.is_restored() {
-            let written = self.write_unmerged();
+            let written = self.damage.unmerged.write(&mut self.storage);
             return self.ok_or_queue_error(written).map(|()| ranges.clone());
         }
         // The ranges count as postponed until their values are safe, so that an error leaves them
         // marked.
         self.postpone_deletion(ranges);
-        let kept = self.keep_all(ranges).and_then(|()| self.write_unmerged());
+        let kept = self
+            .keep_all(ranges)
+            .and_then(|()| self.damage.unmerged.write(&mut self.storage));
         self.ok_or_queue_error(kept)?;
-        let ready = ranges.intersection(&self.damage.unmerged.examined);
-        self.damage.unmerged.postponed = self.damage.unmerged.postponed.difference(&ready);
-        Some(ready)
+        Some(self.damage.unmerged.take_deletable(ranges))
     }
 
     /// Leaves `ranges` to [`Self::delete_postponed_slice`].
     pub(crate) fn postpone_deletion(&mut self, ranges: &RangeSet) {
-        self.damage.unmerged.postponed = self.damage.unmerged.postponed.union(ranges);
+        self.damage.unmerged.postpone(ranges);
     }
 
     pub(crate) fn has_postponed_deletions(&self) -> bool {
-        !self.damage.unmerged.postponed.is_empty()
+        !self.damage.unmerged.postponed().is_empty()
     }
 
     /// Sets aside and deletes as much of the postponed ranges as fits into one file, except those that the
@@ -88,8 +169,8 @@ impl<D: Disk> Replica<D> {
         owned: &RangeSet,
         out: &mut Outbox<'_>,
     ) -> bool {
-        let ranges = self.damage.unmerged.postponed.difference(owned);
-        self.damage.unmerged.postponed = ranges.clone();
+        self.damage.unmerged.cancel_deletion(owned);
+        let ranges = self.damage.unmerged.postponed().clone();
         let Some(room) = self.storage.engine_mut().room_for_file() else {
             return false;
         };
@@ -98,36 +179,25 @@ impl<D: Disk> Replica<D> {
         }
         let result = self.move_slice(&ranges, room.min(FILE_BYTES as u64));
         // The deleted records keep their space until a compaction, and the next slice may need it.
-        self.request_sync(out);
+        self.commit.request_sync(out);
         self.schedule_work(out);
         self.ok_or_queue_error(result).is_some()
     }
 
     fn move_slice(&mut self, ranges: &RangeSet, mut budget: u64) -> Result<(), LsmError> {
-        // Records of `ranges` are pending only if their file could not be written. They are still
-        // stored, so examine them again, for a smaller file.
-        let Unmerged {
-            records,
-            bytes,
-            examined,
-            ..
-        } = &mut self.damage.unmerged;
-        let unwritten = records.extract_if(.., |key, _| ranges.contains(key.token()));
-        let unwritten: usize = unwritten
-            .map(|(key, record)| key.bytes().len() + record.len())
-            .sum();
+        let unmerged = &mut self.damage.unmerged;
+        let unwritten = unmerged.discard_unwritten(ranges);
         if unwritten > 0 {
-            *bytes -= unwritten;
-            *examined = examined.difference(ranges);
+            // Their file could not be written, so try a smaller one.
             budget = budget.min(unwritten as u64 / 2);
         }
-        self.write_unmerged()?;
-        let remaining = self.examine_slice(ranges, &[], budget)?;
+        unmerged.write(&mut self.storage)?;
+        let remaining = unmerged.examine_slice(&mut self.storage, ranges, &[], budget)?;
         // The values must be in a synced file before their records are deleted.
-        self.write_unmerged()?;
+        unmerged.write(&mut self.storage)?;
         self.trees.clear();
         self.storage.try_release(&ranges.difference(&remaining))?;
-        self.damage.unmerged.postponed = remaining;
+        unmerged.postponed = remaining;
         Ok(())
     }
 
@@ -156,52 +226,12 @@ impl<D: Disk> Replica<D> {
                 .is_some_and(|room| bytes <= room)
         };
         if bytes <= SLICE_BYTES || has_room() {
-            while !self.examine_slice(ranges, &[], EXAMINED_BYTES)?.is_empty() {}
+            let (unmerged, storage) = (&mut self.damage.unmerged, &mut self.storage);
+            while !unmerged
+                .examine_slice(storage, ranges, &[], EXAMINED_BYTES)?
+                .is_empty()
+            {}
         }
-        Ok(())
-    }
-
-    fn examine_slice(
-        &mut self,
-        tokens: &RangeSet,
-        remote: &[(Key, Siblings)],
-        mut budget: u64,
-    ) -> Result<RangeSet, LsmError> {
-        // The collected records are in memory, so they are written out before more are added.
-        if self.damage.unmerged.bytes >= FILE_BYTES {
-            self.write_unmerged()?;
-        }
-        let remote: SortedMap<_, _> = remote.iter().map(|(key, record)| (key, record)).collect();
-        let mut remaining = self.unexamined(tokens);
-        let Unmerged { records, bytes, .. } = &mut self.damage.unmerged;
-        let mut collect = |key: &Key, local: &Siblings| {
-            let is_superseded = remote.get(key).is_some_and(|&remote| {
-                let mut merged = remote.clone();
-                merged.join(local);
-                merged == *remote
-            });
-            // A record with only tombstones has nothing that an operator could recover.
-            if !is_superseded && local.values().next().is_some() {
-                let mut encoded = Vec::new();
-                local.encode(&mut encoded);
-                *bytes += key.bytes().len() + encoded.len();
-                records.insert(key.clone(), encoded);
-            }
-        };
-        self.storage
-            .try_scan(&mut remaining, &mut budget, &mut collect)?;
-        self.damage.unmerged.examined = self
-            .damage
-            .unmerged
-            .examined
-            .union(&tokens.difference(&remaining));
-        Ok(remaining)
-    }
-
-    fn write_unmerged(&mut self) -> Result<(), LsmError> {
-        let Unmerged { records, bytes, .. } = &mut self.damage.unmerged;
-        self.storage.engine_mut().write_aside(records)?;
-        (*records, *bytes) = Default::default();
         Ok(())
     }
 }

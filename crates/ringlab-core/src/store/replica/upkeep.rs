@@ -1,21 +1,14 @@
 //! A replica's care of its disk: refusing values when space is low, reclaiming space and keeping
 //! watermarks.
 
-use std::time::Duration;
-
 use crate::store::model::pair::Key;
 use crate::store::model::version::{Siblings, Version};
-use crate::store::protocol::TimerId;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::disk::{Disk, DiskError, ignore_full};
-use crate::time::Instant;
 
 use super::Replica;
-use super::durability::DiskState;
 use super::watermarks::{WatermarkWriter, Watermarks};
 
-/// The time between two looks at the free space, the write rate and the dead bytes.
-const TICK_INTERVAL: Duration = Duration::from_secs(1);
 /// The free space below which a replica that refuses puts also stores nothing on behalf of a read.
 const SPARE_BYTES_MIN: u64 = 1 << 20;
 /// The length up to which an idle node leaves its journal alone. A rewrite would free no disk block.
@@ -24,13 +17,17 @@ const IDLE_JOURNAL_BYTES_MAX: u64 = 4 << 10;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Upkeep {
     watermarks: WatermarkWriter,
-    next_tick: Instant,
-    /// Whether the disk timer is set, at the latest for the next tick.
-    is_timer_set: bool,
     /// Whether to compact the journal after the next sync, however short it is.
     is_journal_due: bool,
     /// Whether the node is the only member, and no change is in progress.
     is_alone: bool,
+}
+
+impl Upkeep {
+    /// Returns whether the journal is to be compacted early.
+    pub(super) const fn is_journal_due(&self) -> bool {
+        self.is_journal_due
+    }
 }
 
 impl<D: Disk> Replica<D> {
@@ -42,25 +39,16 @@ impl<D: Disk> Replica<D> {
     /// Runs the tick if it is due, and sets a timer for the next one unless all is quiet. Any input
     /// drives this, so an idle node needs no timer.
     pub(crate) fn run_upkeep(&mut self, is_joining: bool, out: &mut Outbox<'_>) {
-        if self.state == DiskState::Failed {
+        if self.health.has_failed() {
             return;
         }
         let is_loading = is_joining || self.damage.needs_resync();
         self.storage.engine_mut().set_bulk_loading(is_loading);
-        if out.now >= self.upkeep.next_tick {
-            self.upkeep.next_tick = out.now + TICK_INTERVAL;
+        if self.timer.take_due_tick(out.now) {
             self.tick(out);
         }
-        // Background work uses the same timer, and setting it here would postpone that work.
-        if !self.upkeep.is_timer_set && !self.work_scheduled && self.storage.engine().needs_tick() {
-            self.upkeep.is_timer_set = true;
-            out.set_timer(TimerId::Disk, self.upkeep.next_tick);
-        }
-    }
-
-    /// Records that the disk timer has expired.
-    pub(super) const fn clear_upkeep_timer(&mut self) {
-        self.upkeep.is_timer_set = false;
+        let engine = self.storage.engine();
+        self.timer.schedule_tick(|| engine.needs_tick(), out);
     }
 
     /// Starts a compaction that frees the disk space of overwritten and deleted records.
@@ -119,11 +107,6 @@ impl<D: Disk> Replica<D> {
         ignore_full(self.upkeep.watermarks.write(engine.disk_mut(), marks))
     }
 
-    /// Returns whether the journal is to be compacted early.
-    pub(super) fn has_journal_request(&self) -> bool {
-        self.upkeep.is_journal_due
-    }
-
     /// Returns whether the journal is to be compacted early, and withdraws that request.
     pub(crate) fn take_journal_request(&mut self) -> bool {
         std::mem::take(&mut self.upkeep.is_journal_due)
@@ -138,7 +121,7 @@ impl<D: Disk> Replica<D> {
         // Rewriting the journal and the watermarks blocks the node for several syncs, and further
         // writes would soon make them grow again.
         let may_shrink = engine.is_idle() || (engine.is_low_on_space() && !engine.is_busy());
-        if self.state != DiskState::Healthy {
+        if !self.health.is_healthy() {
             return;
         }
         if is_active {
@@ -159,7 +142,7 @@ impl<D: Disk> Replica<D> {
         self.upkeep.is_journal_due |=
             includes_journal && has_space && self.journal.entry_bytes() > 0;
         if self.upkeep.watermarks.shrink() || self.upkeep.is_journal_due {
-            self.request_sync(out);
+            self.commit.request_sync(out);
         }
     }
 }
