@@ -115,15 +115,16 @@ impl Recovery {
         self.checkpoints.journaled.entries()
     }
 
+    /// Does whichever of the checkpoint timer's three jobs are due. It journals the checkpoints that peers
+    /// have sent, takes this node's next checkpoint, and resends the latest to witnesses that lack it.
     pub(crate) fn handle_checkpoint_timeout(
         &mut self,
         cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
         self.checkpoints.timer = None;
-        // One timer serves three purposes: saving the peers' checkpoints, taking this node's next
-        // one, and retrying the witnesses.
         match self.checkpoints.unsaved {
+            // The timer has fired for another job, and must fire again for this one.
             Some(Unsaved { deadline, .. }) if out.now < deadline => {
                 self.checkpoints.wake_by(deadline, out)
             }
@@ -141,8 +142,8 @@ impl Recovery {
         self.continue_verification(cx, out);
     }
 
-    /// Records that the current commit covers the latest checkpoint. Another may be taken before a
-    /// commit in the background ends.
+    /// Remembers which checkpoint the current commit covers, for [`Self::publish_checkpoint`]. The node may
+    /// take a later one before a commit in the background ends.
     pub(crate) fn include_checkpoint_in_commit(&mut self) {
         self.checkpoints.committing = self.checkpoints.journaled.own.latest();
     }

@@ -1,8 +1,12 @@
-//! Describes the work that a cluster has yet to finish, so that two runs can be compared.
+//! Records the work that a cluster had yet to finish when an action was taken.
+//!
+//! A replay with other keys works at another speed. It compares itself with each action's backlog, so
+//! that the action meets the same unfinished work as in the original run.
 
 use super::Run;
 use crate::lab::protocol::{Action, ActionKind};
 
+/// The unfinished work of a run at one moment.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Backlog {
     /// The number of layout changes so far, including the one in progress.
@@ -28,7 +32,8 @@ impl Run {
 }
 
 impl Backlog {
-    /// Returns whether `action`, taken here, can have brought a change to a halt.
+    /// Returns whether `action`, taken with this backlog, can be why a change is now blocked: a fault
+    /// while nothing was blocked yet, or a change that began at once.
     pub(crate) fn can_be_blocked_by(self, action: &Action) -> bool {
         match action.kind() {
             ActionKind::Fault => !self.is_blocked,
@@ -37,15 +42,18 @@ impl Backlog {
         }
     }
 
-    /// Returns whether `run` is still busy with something that had ended here.
+    /// Returns whether `run` has yet to finish a change, refill or request that this backlog no longer has.
     pub(crate) fn is_ahead_of(self, run: &Run) -> bool {
         let engine = &run.engine;
-        (self.changes, !self.is_changing) > (engine.changes_begun(), !engine.is_changing())
+        let has_begun_fewer = engine.changes_begun() < self.changes;
+        let is_in_same_change = engine.changes_begun() == self.changes && engine.is_changing();
+        has_begun_fewer
+            || is_in_same_change && !self.is_changing
             || engine.is_refilling() && !self.is_refilling
             || engine.has_pending_requests() && !self.has_requests
     }
 
-    /// Returns whether a change was making progress here, and `run` is in the middle of the same one.
+    /// Returns whether this backlog has a change that is not blocked, and `run` is in the middle of it.
     pub(crate) const fn is_running_in(self, run: &Run) -> bool {
         self.is_changing
             && !self.is_blocked

@@ -133,7 +133,9 @@ impl Siblings {
         }
     }
 
-    /// Returns the fencing token of a renewal whose seal would drop another version of this record. That
+    /// Returns the highest fencing token of this record's renewals, if another version has a lower one.
+    ///
+    /// The touch that wrote the renewal goes on to [seal](Seal) it, which drops that other version. The
     /// seal may be on its way, or on a replica that has not answered.
     pub(crate) fn unsealed_renewal(&self) -> Option<FencingToken> {
         if self.versions.len() < 2 {
@@ -147,13 +149,21 @@ impl Siblings {
         self.renewal_tokens().max().filter(|&token| token > lowest)
     }
 
-    /// Returns a fencing token at least as high as that of any seal that could still drop a version of
-    /// this record. Every write of the key that may have failed is below `failed_below`.
+    /// Returns an upper bound on the fencing token of any [`Seal`] that could still drop a version of this
+    /// record, or `None` if none could. Every write of the key that may have failed has a fencing token
+    /// below `failed_below`.
+    ///
+    /// A read cannot see a seal that has missed its replicas, so it looks for the two signs of one:
+    ///
+    /// - The renewal that the seal belongs to.
+    /// - A put or delete that may have replaced that renewal. Say that a touch fails after its seal has
+    ///   reached one replica, and that a put with a context then replaces the renewal on the others. That
+    ///   put raises no fence, so a failed write survives beside it until the seal arrives.
     pub(crate) fn possible_seal(&self, failed_below: FencingToken) -> Option<FencingToken> {
         if self.versions.len() < 2 {
             return None;
         }
-        // Dropping a confirmation changes no value, so a get need not write to protect one.
+        // A seal that drops only a confirmation changes no value, so confirmations do not count.
         let written = self
             .versions
             .iter()
@@ -161,9 +171,6 @@ impl Siblings {
         let lowest = written.filter_map(Version::fencing_token).min();
         let drops_failed_write =
             |token: &FencingToken| lowest.is_some_and(|it| it < failed_below.min(*token));
-        // A seal can exist without a renewal in sight. Say that a touch fails after its seal has reached
-        // one replica, and that a write with a context then replaces the renewal on the others. That
-        // write raises no fence, so it is the only sign that the seal may exist.
         let replaced = self
             .successor_tokens(failed_below)
             .max()
@@ -173,8 +180,8 @@ impl Siblings {
 
     /// Raises the fence to the seal's fencing token.
     pub(crate) fn seal(&mut self, Seal { token, keeps_older }: Seal) {
-        // A watch learns of a seal that it has not read only from the versions that `possible_seal` looks
-        // for. Without one of those, this fence could drop a value after a watch has reported it.
+        // Ignore the seal unless the record has one of the signs that `possible_seal` looks for. A watch
+        // could not have expected it otherwise, and may have reported a value that it would drop.
         let has_renewal = self.renewal_tokens().any(|other| other == token);
         let has_successor = keeps_older && self.successor_tokens(token).any(|other| other == token);
         if !has_renewal && !has_successor {
