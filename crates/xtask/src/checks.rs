@@ -172,6 +172,23 @@ pub(crate) fn edits(checkout: &Checkout) -> Result<Tally, Failure> {
     process::count(node.env("CHROME", browser::chromium(checkout)?))
 }
 
+pub(crate) fn yew_example(checkout: &Checkout) -> Result<Tally, Failure> {
+    tools::wasm_target(checkout)?;
+    tools::wasm_bindgen(checkout)?;
+    node::packages(checkout)?;
+    let site = checkout.path("target/yew-example");
+    process::run(
+        trunk::command(checkout)?
+            .current_dir(checkout.path(YEW_EXAMPLE).with_file_name(""))
+            .env("CARGO_TARGET_DIR", checkout.path("target"))
+            .args(["build", "--offline", "--dist"])
+            .arg(&site),
+    )?;
+    let mut node = checkout.command("node");
+    node.arg("packaging/test/yew-app.mjs").arg(site);
+    process::count(node.env("CHROME", browser::chromium(checkout)?))
+}
+
 pub(crate) fn e2e(checkout: &Checkout) -> Result<Tally, Failure> {
     process::count(&mut page_tests(checkout, "page")?)
 }

@@ -26,6 +26,7 @@ import { application } from './tabs-application.mjs';
 import { tabs } from './tabs.mjs';
 import { testingWithLibraries } from './testing-libraries.mjs';
 import { nightly } from './tier.mjs';
+import { tutorial } from './tutorial.mjs';
 import { home, otherRuntimes, packed, run, tool } from './workspace.mjs';
 
 const { tarball, project, install } = await packed();
@@ -216,6 +217,7 @@ check('workerd', async () => {
   }
 });
 
-if (nightly) await examples(await install('examples', 'examples'));
+await examples(await install('examples', 'examples'));
+tutorial(await install('tutorial'));
 
 process.exit((await report()) ? 0 : 1);

@@ -10,7 +10,6 @@ import { root } from '../paths.mjs';
 import { onPage } from './browser.mjs';
 import { assertVitestPasses } from './client/vitest.mjs';
 import { check } from './harness.mjs';
-import { nightly } from './tier.mjs';
 import { home, node, tool } from './workspace.mjs';
 
 export function react(folder) {
@@ -54,7 +53,7 @@ export function react(folder) {
     assert.equal(await node(folder, 'hook.mjs'), 'a: undefined,a: a1,b: undefined,b: b1');
   });
 
-  if (nightly) check('React recipe: the unit test', () => assertVitestPasses(folder, ['todos.test.tsx'], 1));
+  check('React recipe: the unit test', () => assertVitestPasses(folder, ['todos.test.tsx'], 1));
 
   check('React recipe: server rendering, hydration and a reload', async () => {
     const server = `import * as exported from './todos'; import { renderToString } from 'react-dom/server';

@@ -18,8 +18,6 @@ import { planning } from './plan.mjs';
 import { storeClients } from './store-clients.mjs';
 import { store } from './store.mjs';
 import { testing } from './testing.mjs';
-import { nightly } from './tier.mjs';
-import { tutorial } from './tutorial.mjs';
 import { node, packed } from './workspace.mjs';
 
 const { install } = await packed();
@@ -39,7 +37,6 @@ recovery(apart);
 options(apart);
 planning(apart);
 testing(apart);
-if (nightly) tutorial(await install('tutorial'));
 
 const plain = await install('node', 'consumers/node');
 check('Node, import', async () => isExpected(await node(plain, 'main.mjs')));

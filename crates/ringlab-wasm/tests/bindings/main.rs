@@ -3,6 +3,9 @@
 
 #[cfg(target_arch = "wasm32")]
 mod classes;
+#[cfg(target_arch = "wasm32")]
+#[rustfmt::skip]
+mod manual;
 mod same_history;
 #[cfg(target_arch = "wasm32")]
 mod store;

@@ -49,10 +49,12 @@ pub(super) const NPM: Sources = Sources::Tests(&[
     ":!*/npm/test/client/*",
     ":!*/npm/test/consumers.mjs",
     ":!*/npm/test/examples.mjs",
+    ":!*/npm/test/tutorial*.mjs",
 ]);
 pub(super) const NPM_CONSUMERS: Sources =
     Sources::Tests(&["*/npm/test/*", ":!*/npm/test/client/*"]);
 pub(super) const NPM_CLIENT: Sources = Sources::Tests(&["*/npm/test/*"]);
+pub(super) const YEW_EXAMPLE: Sources = Sources::Tests(&["packaging/test/yew-app.mjs"]);
 
 /// The dashboard's tests in Chromium.
 pub(super) const PAGE: Sources = Sources::Tests(&[

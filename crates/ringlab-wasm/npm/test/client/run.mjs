@@ -62,7 +62,7 @@ for (const program of programs) {
 if (nightly) runtimes(checkWithServers, folder);
 if (nightly) isolation(checkWithServers, entries, folder);
 adapters(checkWithServers, entries, folder);
-if (nightly) nestjs(checkWithServers, folder);
+nestjs(checkWithServers, folder);
 await recipes(checkWithServers, { ...entries, ...require('ringlab/testing') }, examplesIn('docs/recipes.md'), folder);
 inMemory(checkWithServers, { ...entries, ...require('ringlab/store') }, folder);
 

@@ -1,0 +1,84 @@
+//! Runs the manual's Rust examples. The crates' READMEs are doctests instead.
+//!
+//! One example opens `./data`, so these tests have a process and a working directory to themselves.
+#![cfg(test)]
+
+use std::error::Error;
+use std::path::Path;
+use std::{env, fs};
+
+/// The files that hold a copy of each example.
+const COPIES: [&str; 2] = [
+    include_str!("manual.rs"),
+    include_str!("../../ringlab-wasm/tests/bindings/manual.rs"),
+];
+
+#[test]
+fn every_example_has_a_test() {
+    let words = |code: &str| Vec::from_iter(code.split_whitespace()).join(" ");
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let files = fs::read_dir(root.join("docs")).unwrap();
+    let pages = files
+        .map(|file| file.unwrap().path())
+        .filter(|path| path.extension() == Some("md".as_ref()))
+        .chain([root.join("README.md")]);
+    for page in pages {
+        for rest in fs::read_to_string(&page).unwrap().split("```rust").skip(1) {
+            let (code, _) = rest.split_once("```").unwrap();
+            assert!(
+                COPIES.iter().any(|copy| words(copy).contains(&words(code))),
+                "copy this example of {} into {}:{code}",
+                page.display(),
+                file!()
+            );
+        }
+    }
+}
+
+#[test]
+#[rustfmt::skip]
+fn readme() -> Result<(), ringlab::kv::Error> {
+    use ringlab::Cluster;
+
+    fn main() -> Result<(), ringlab::kv::Error> {
+        let mut cluster = Cluster::builder().nodes(["a", "b", "c"]).build()?;
+        for id in 0..1000 {
+            cluster.put(format!("user:{id}"), "ada")?;
+        }
+
+        let moved = cluster.add("d")?;
+        println!("{} keys and {} copies moved", moved.keys, moved.copies);
+
+        cluster.crash("a")?; // Two of each key's three replicas are enough.
+        assert_eq!(cluster.get("user:42")?, Some("ada".into()));
+        Ok(())
+    }
+
+    main()
+}
+
+#[test]
+#[rustfmt::skip]
+fn cluster_in_memory() -> Result<(), Box<dyn Error>> {
+    let mut cluster = ringlab::Cluster::builder().nodes(["a", "b", "c"]).build()?;
+    cluster.put("user:42", "ada")?;
+
+    assert_eq!(cluster.get("user:42")?, Some("ada".into()));
+    Ok(())
+}
+
+#[tokio::test]
+#[rustfmt::skip]
+async fn durable_store() -> Result<(), Box<dyn Error>> {
+    let directory = tempfile::tempdir()?;
+    env::set_current_dir(&directory)?;
+
+    let db = ringlab_db::Database::open("./data").await?;
+    db.put("user:42", "ada").await?;
+    let mut changes = db.watch("user:42")?;
+    let user = changes.next().await?.value()?;
+    db.close().await;
+
+    assert_eq!(user, Some("ada".into()));
+    Ok(())
+}
