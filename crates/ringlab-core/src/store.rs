@@ -5,14 +5,12 @@
 //! runs the background protocols: [`membership`], [`gossip`], anti-entropy, recovery and [`tombstone_gc`].
 //!
 //! `Cluster` and the server build their requests with `api`, which is hidden because it is not stable.
-//! [`client`] is for programs that drive nodes themselves, as the simulator does.
 //!
 //! These all build on [`model`] (keys, versions and settings), [`storage`] (the LSM tree) and
 //! [`protocol`] (inputs, effects and messages).
 //!
 //! To run a node, start at [`Node::step`].
 
-pub mod client;
 pub mod coordinator;
 pub mod replica;
 pub mod node;

@@ -9,3 +9,4 @@ pub mod network;
 pub(crate) mod origin;
 pub mod random;
 pub mod schedule;
+pub mod session;

@@ -11,7 +11,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::Parameter;
 use ringlab_core::store::model::pair::{Key, VALUE_BYTES_MAX};
 use ringlab_core::store::model::settings::Setting;
-use ringlab_core::store::protocol::message;
+use ringlab_core::store::protocol::Options as RequestOptions;
 use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::{
     self, Command, CommandError, Condition, Fault, NodeRow, Refusal, Request, Revisions, Subject,
@@ -262,7 +262,7 @@ impl Cluster {
         names: Vec<String>,
         values: Vec<String>,
     ) -> Result<(), JsValue> {
-        let options = message::Options::from_settings(&options::settings(&names, &values)?);
+        let options = RequestOptions::from_settings(&options::settings(&names, &values)?);
         let options = options.map_err(|error| refused::setting(&error))?;
         self.engine
             .client_by_id(self.clients[client as usize])

@@ -17,9 +17,7 @@
 //! running and agree, it takes the *direct path*: the coordinator calls them instead of sending messages.
 //!
 //! `store::api` holds the rules that `Cluster`, the server and `ringlab/testing` share. It changes with
-//! the HTTP API, so it is hidden from these pages and is not stable. [`store::client::Client`] is another
-//! way in, for a program that drives nodes itself: it remembers contexts, retries and times out. In
-//! Ringlab, only the simulator uses it.
+//! the HTTP API, so it is hidden from these pages and is not stable.
 //!
 //! # What most programs need
 //!

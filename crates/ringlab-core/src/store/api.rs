@@ -1,5 +1,4 @@
-//! The rules of the key-value API, which `Cluster`, the server and the npm package share. Programs that
-//! drive nodes themselves, such as the simulator, can use [`store::client`](super::client) instead.
+//! The rules of the key-value API, which `Cluster`, the server and the npm package share.
 //!
 //! A driver parses a client's input into [`Arguments`], carries out the I/O, and prints the result.
 //! Everything in between is here:

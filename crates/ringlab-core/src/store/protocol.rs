@@ -1,7 +1,6 @@
 //! Types that a node exchanges with its peers and with its driver.
 //!
-//! The driver's types are exported from [`store`](crate::store). [`message`] and [`event`] hold
-//! their frozen predecessors.
+//! The driver's types are exported from [`store`](crate::store).
 
 mod admin;
 #[doc(hidden)]
@@ -17,7 +16,6 @@ pub(crate) mod outbox;
 mod outcome;
 mod request;
 mod timer;
-mod v1;
 #[cfg(feature = "wire")]
 mod wire;
 
@@ -36,4 +34,3 @@ pub(crate) use self::request::Round;
 pub use self::request::{Command, Options, Request, RequestId, RequestKind};
 pub use self::timer::Timer;
 pub(crate) use self::timer::TimerId;
-pub use self::v1::{event, message};

@@ -23,7 +23,6 @@ mod regular_reads;
 mod sets;
 mod siblings;
 mod targets;
-mod v1;
 mod versions;
 
 use std::collections::BTreeSet;
@@ -48,7 +47,6 @@ pub(crate) use api::{ApiChecker, Checked};
 pub use lost_updates::PAIRS_MAX;
 #[doc(hidden)]
 pub use ownership::ownership_violation;
-pub use v1::{Checker, all};
 
 /// Maximum number of violations recorded per invariant and run. More would be repetitive.
 const VIOLATIONS_MAX: usize = 5;
@@ -201,7 +199,7 @@ pub struct CheckContext<'a> {
 }
 
 /// Checks one invariant, or several that depend on the same observations.
-pub(crate) trait Invariant {
+pub trait Invariant {
     /// Handles an observation. The context shows the state after the step that produced it.
     fn observe(
         &mut self,
@@ -217,7 +215,8 @@ pub(crate) trait Invariant {
 
 /// How far the nodes' clocks can be trusted throughout a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Clocks {
+pub enum Clocks {
+    /// Every clock is right.
     Exact,
     /// One wall clock may be wrong by more than the nodes tolerate. The others are exact.
     OneWrong,
@@ -226,7 +225,8 @@ pub(crate) enum Clocks {
 }
 
 /// Creates one instance of every checker.
-pub(crate) fn invariants(clocks: Clocks) -> Vec<Box<dyn Invariant>> {
+#[must_use]
+pub fn invariants(clocks: Clocks) -> Vec<Box<dyn Invariant>> {
     vec![
         Box::new(acknowledged::Acknowledged::default()),
         Box::new(bounds::Bounds),

@@ -10,7 +10,7 @@ use std::time::Duration;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Value;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::message::{self, Message};
+use ringlab_core::store::protocol::contents::Message;
 use ringlab_core::store::{Event, Outcome, Refusal, RequestId};
 
 use crate::campaign::checker::Check;
@@ -110,26 +110,6 @@ const FLOOD_EVENTS: usize = 60;
 const FLOOD_DELAY: Duration = Duration::from_secs(100_000);
 
 impl InjectedBug {
-    /// Returns whether syncs complete before the data is durable.
-    #[must_use]
-    pub fn lies_about_disk(self) -> bool {
-        self == Self::DiskLies
-    }
-
-    /// Returns whether dots are reused.
-    #[must_use]
-    pub fn reuses_dots(self) -> bool {
-        self == Self::NamesAgain
-    }
-
-    /// Applies the bug to a coordinator's reply to request `number`.
-    #[must_use]
-    pub fn tamper_reply(self, number: u64, outcome: message::Outcome) -> message::Outcome {
-        let id = RequestId { number, leg: 0 };
-        let tampered = Outcome::from_v1(outcome).map(|outcome| self.on_reply(id, outcome));
-        tampered.map_or(message::Outcome::NoAnswer, Into::into)
-    }
-
     /// Applies the bug to a message between nodes.
     #[must_use]
     pub fn tamper(self, from: NodeId, to: NodeId, message: Message) -> Tampered {
@@ -179,14 +159,14 @@ impl Interceptor for InjectedBug {
 
     fn on_event(&self, event: &mut Event) {
         if let Event::DotAssigned { dot, .. } = event
-            && self.reuses_dots()
+            && *self == Self::NamesAgain
         {
             dot.counter = dot.counter.div_ceil(2);
         }
     }
 
     fn completes_syncs_early(&self) -> bool {
-        self.lies_about_disk()
+        *self == Self::DiskLies
     }
 }
 

@@ -16,7 +16,7 @@ use ringlab_core::store::protocol::{
 };
 use ringlab_core::time::Instant;
 
-use crate::world::cluster::{Observation, Observed};
+use crate::world::cluster::Observed;
 
 pub(crate) use order::Intent;
 pub use writes::Writes;
@@ -244,12 +244,7 @@ impl Oracle {
     /// # Errors
     ///
     /// Fails like [`Self::record_dot`].
-    pub fn observe(&mut self, observation: &Observation) -> Result<(), String> {
-        Observed::from_v1(observation.clone()).map_or(Ok(()), |observed| self.record(&observed))
-    }
-
-    /// Like [`Self::observe`], for the simulator's own observations.
-    pub(crate) fn record(&mut self, observation: &Observed) -> Result<(), String> {
+    pub fn record(&mut self, observation: &Observed) -> Result<(), String> {
         match observation {
             Observed::Requested(_, id, request) if expires(request) => {
                 self.expiring.insert(*id);

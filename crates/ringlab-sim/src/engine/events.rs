@@ -1,10 +1,9 @@
 //! Updates the request trace, change progress and write overlay from cluster events and replies.
 
 use ringlab_core::keyspace::Load;
-use ringlab_core::store::Event;
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::message::Outcome;
+use ringlab_core::store::{Event, Outcome};
 
 use super::checkpoint::{Checkpoint, Data};
 use super::contents::Written;
@@ -117,10 +116,10 @@ impl Engine {
         if let Some(trace) = &mut self.trace
             && trace.id == reply.number
         {
-            trace::record_answer(trace, reply.at, &reply.outcome);
+            trace::record_answer(trace, reply.at, reply.outcome.as_ref());
             self.revisions.trace += 1;
         }
-        let (Some((key, value)), Outcome::Stored(answer)) = (write, &reply.outcome) else {
+        let (Some((key, value)), Some(Outcome::Stored(answer))) = (write, &reply.outcome) else {
             return;
         };
         let action = if value.is_some() {

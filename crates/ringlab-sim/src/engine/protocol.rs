@@ -33,7 +33,7 @@ pub use super::COORDINATOR;
 pub use ringlab_core::store::model::health::Health;
 pub use ringlab_core::store::model::quorum::Fallback;
 pub use ringlab_core::store::model::settings::{Setting, SettingError, TABLE, Unit};
-pub use ringlab_core::store::protocol::message::{NodeState, Phase, Refusal as NotTried};
+pub use ringlab_core::store::protocol::{NodeState, Phase, Refusal as NotTried};
 
 pub use crate::spec::{
     ClusterSpec, DatasetSpec, KeySource, NODES_MAX, Settings, Shape, SpecError, WRITES_MAX,

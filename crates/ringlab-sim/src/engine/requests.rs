@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use ringlab_core::store::client::{Client, ClientRequest};
+use ringlab_core::store;
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::version::ClusterId;
 
 use super::{COORDINATOR, Engine};
 use crate::engine::protocol::{CommandError, Request, Trace, User};
 use crate::spec::WRITES_MAX;
+use crate::world::session::Session;
 
 /// Identifies a client of one engine: a [`User`], or the result of [`Engine::client_named`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,8 +26,8 @@ pub(super) fn user_names() -> BTreeMap<String, ClientId> {
     users.map(|(name, user)| (name.into(), user.into())).into()
 }
 
-pub(super) fn new_client() -> Client {
-    let mut client = Client::default();
+pub(super) fn new_client() -> Session {
+    let mut client = Session::default();
     client.set_coordinators([COORDINATOR]);
     client
 }
@@ -43,7 +44,7 @@ impl Engine {
     }
 
     /// Returns a user's client and the cluster id, for exporting and importing causal contexts.
-    pub fn client(&mut self, user: User) -> (&mut Client, ClusterId) {
+    pub fn client(&mut self, user: User) -> (&mut Session, ClusterId) {
         self.client_by_id(user.into())
     }
 
@@ -53,7 +54,7 @@ impl Engine {
     /// # Panics
     ///
     /// May panic if `client` belongs to another engine.
-    pub fn client_by_id(&mut self, client: ClientId) -> (&mut Client, ClusterId) {
+    pub fn client_by_id(&mut self, client: ClientId) -> (&mut Session, ClusterId) {
         let cluster = self.spec.seed ^ u64::from(self.data_generation) << u32::BITS;
         (self.cluster.client(client.0), ClusterId(cluster))
     }
@@ -103,9 +104,9 @@ impl Engine {
         });
         self.revisions.trace += 1;
         let client_request = match (request, value) {
-            (Request::Put { .. }, Some(value)) => ClientRequest::Put(key, value),
-            (Request::Delete { .. }, _) => ClientRequest::Delete(key),
-            _ => ClientRequest::Get(key),
+            (Request::Put { .. }, Some(value)) => store::Request::put(key, value),
+            (Request::Delete { .. }, _) => store::Request::delete(key),
+            _ => store::Request::get(key),
         };
         self.cluster.submit(client.0, self.requests, client_request);
         Ok(())

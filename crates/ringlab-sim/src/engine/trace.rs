@@ -1,7 +1,6 @@
 //! Builds a request trace from node events.
 
-use ringlab_core::store::protocol::message::Outcome;
-use ringlab_core::store::protocol::{Event, RequestKind};
+use ringlab_core::store::protocol::{Event, Outcome, RequestKind};
 use ringlab_core::time::Instant;
 
 use crate::engine::protocol::{Answer, Request, Step, StepKind, Trace};
@@ -64,38 +63,38 @@ pub(super) fn record_event(trace: &mut Trace, observed: &NodeEvent) -> bool {
 }
 
 /// Closes a trace with the client's answer.
-pub(super) fn record_answer(trace: &mut Trace, at: Instant, outcome: &Outcome) {
+pub(super) fn record_answer(trace: &mut Trace, at: Instant, outcome: Option<&Outcome>) {
     trace.steps.push(Step {
         at,
         what: StepKind::Answer,
     });
-    if let Outcome::Stored(answer) | Outcome::Values(answer) = outcome {
+    if let Some(Outcome::Stored(answer) | Outcome::Values(answer)) = outcome {
         trace.fallbacks.clone_from(&answer.fallbacks);
     }
     trace.answer = Some(answer_to(&trace.request, outcome));
 }
 
-/// Describes an outcome as the sender of `request` sees it.
-pub(crate) fn answer_to(request: &Request, outcome: &Outcome) -> Answer {
+/// Describes an outcome as the sender of `request` sees it. `None` is a timeout.
+pub(crate) fn answer_to(request: &Request, outcome: Option<&Outcome>) -> Answer {
     let own_values = u32::from(matches!(request, Request::Put { .. }));
     match outcome {
-        Outcome::Stored(answer) => Answer::Stored {
+        Some(Outcome::Stored(answer)) => Answer::Stored {
             beside: (answer.siblings.values().count() as u32).saturating_sub(own_values),
         },
-        Outcome::Values(answer) => Answer::Values(
+        Some(Outcome::Values(answer)) => Answer::Values(
             answer
                 .siblings
                 .values()
                 .map(|value| value.bytes().to_vec())
                 .collect(),
         ),
-        Outcome::QuorumUnreachable {
+        Some(Outcome::QuorumUnreachable {
             needed, answered, ..
-        } => Answer::QuorumUnreachable {
+        }) => Answer::QuorumUnreachable {
             needed: *needed,
             answered: *answered,
         },
-        Outcome::Refused(refusal) => Answer::Refused(*refusal),
-        Outcome::NoAnswer => Answer::NoAnswer,
+        Some(Outcome::Refused(refusal)) => Answer::Refused(*refusal),
+        _ => Answer::NoAnswer,
     }
 }

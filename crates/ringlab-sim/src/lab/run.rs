@@ -416,7 +416,8 @@ impl Run {
                 }
                 Tapped::Completed(id, outcome) => self.handle_reply(id, outcome),
                 Tapped::Answered(number, outcome) => {
-                    self.users.record_answer(number, &outcome, self.actions)
+                    self.users
+                        .record_answer(number, outcome.as_ref(), self.actions)
                 }
                 Tapped::Released(_) => {}
                 Tapped::Appended(node, record) => self.logs.record_append(node, now, record),

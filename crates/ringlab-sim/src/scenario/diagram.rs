@@ -9,10 +9,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::protocol::message::{Event, RequestId};
+use ringlab_core::store::protocol::{Event, RequestId};
 use ringlab_core::time::Instant;
 
-use crate::world::cluster::Observation;
+use crate::world::cluster::Observed;
 
 /// A sequence diagram built from observations. Its `Display` output is Mermaid source.
 #[derive(Clone, Debug, Default)]
@@ -26,28 +26,28 @@ pub struct Diagram {
 }
 
 impl Diagram {
-    /// Adds an observation to the diagram. Gossip and settings broadcasts are omitted.
-    pub fn observe(&mut self, at: Instant, observation: &Observation) {
+    /// Adds an observation to the diagram. Background traffic, such as gossip, is omitted.
+    pub fn observe(&mut self, at: Instant, observation: &Observed) {
         match observation {
-            Observation::Asked(to, id, command) => {
+            Observed::Requested(to, id, request) => {
                 self.coordinators.insert(*id, *to);
                 let to = self.participant(*to);
-                self.arrow(at, "client", &to, &labels::command_label(command));
+                self.arrow(at, "client", &to, &labels::command_label(request.command()));
             }
-            Observation::Sent(from, to, message) => {
-                if let Some(label) = labels::message_label(message) {
+            Observed::Sent(from, to, message) => {
+                if let Some(label) = labels::message_label(message.contents()) {
                     let (from, to) = (self.participant(*from), self.participant(*to));
                     self.arrow(at, &from, &to, &label);
                 }
             }
-            Observation::Told(id, outcome) => {
+            Observed::Received(id, outcome) => {
                 if let Some(&from) = self.coordinators.get(id) {
                     let from = self.participant(from);
                     self.arrow(at, &from, "client", &labels::outcome_label(outcome));
                 }
             }
-            Observation::Event(node, event) => self.event(*node, event),
-            Observation::Crashed(node) => self.note(*node, "crashes"),
+            Observed::Event(node, event) => self.event(*node, event),
+            Observed::Crashed(node) => self.note(*node, "crashes"),
             _ => {}
         }
     }

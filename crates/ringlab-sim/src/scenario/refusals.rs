@@ -1,11 +1,28 @@
-//! The text that a scenario prints for a refused membership change.
+//! The text that a scenario prints for a refused request or membership change.
 //!
 //! Users' scenario files hold this text as expected output, so it keeps its released wording while
 //! the errors' own messages may change.
 
+use ringlab_core::store::Refusal;
 use ringlab_core::store::protocol::layout::ChangeError;
 
-pub(super) fn describe(error: &ChangeError) -> String {
+pub(super) fn describe_request(refusal: Refusal) -> String {
+    match refusal {
+        Refusal::NotInCluster => "this node is not in the cluster".into(),
+        Refusal::Overloaded => "too many requests".into(),
+        Refusal::TooFewReplicasUp => "too few replicas are up".into(),
+        Refusal::RepeatedId => "this request is in flight".into(),
+        Refusal::ValueTooLarge { bytes, limit } | Refusal::SiblingsTooLarge { bytes, limit } => {
+            format!("{bytes} bytes; at most {limit} can be")
+        }
+        Refusal::TooManySiblings { siblings, limit } => {
+            format!("{siblings} siblings; at most {limit} can be")
+        }
+        _ => refusal.to_string(),
+    }
+}
+
+pub(super) fn describe_change(error: &ChangeError) -> String {
     match error {
         ChangeError::Ring(_) | ChangeError::Sizes(_) | ChangeError::Setting(_) => error.to_string(),
         ChangeError::LastStorageNode(name) => {

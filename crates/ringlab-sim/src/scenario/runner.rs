@@ -11,10 +11,10 @@ use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::quorum::Fallback;
 use ringlab_core::store::model::version::{Siblings, VersionVector};
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::protocol::message::{Command, Event, Outcome, RequestId};
+use ringlab_core::store::protocol::{Command, Event, Outcome, RequestId};
 
-use super::{Action, Setup, User};
-use crate::world::cluster::{Cluster, Node, Observation};
+use super::{Action, Setup, User, refusals};
+use crate::world::cluster::{Cluster, Node, Observed};
 use crate::world::disk::IDENTITY_FILE;
 use crate::world::origin::{node_spec, steady_cluster, uniform_ring};
 
@@ -24,6 +24,8 @@ pub(super) const USERS: usize = 10;
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 /// Simulated time between drains of the observation buffer.
 const DRAIN_INTERVAL: Duration = Duration::from_secs(60);
+/// What a request prints after [`REQUEST_TIMEOUT`].
+const NO_ANSWER: &str = "no answer";
 
 pub(super) struct Runner {
     cluster: Cluster,
@@ -102,7 +104,7 @@ impl Runner {
             let key = key.to_string();
             let put = put(&key, &key, VersionVector::default());
             let outcome = self.send_and_wait(0, node, put, &mut lines);
-            stored += u32::from(matches!(outcome, Outcome::Stored(_)));
+            stored += u32::from(matches!(outcome, Some(Outcome::Stored(_))));
         }
         lines.push(format!("{stored} stored"));
         lines
@@ -120,16 +122,16 @@ impl Runner {
         let (mut lines, mut outcomes) = (Vec::new(), Vec::new());
         for observation in self.cluster.take_observations() {
             match observation {
-                Observation::Told(id, Outcome::Stored(_)) if id.number >= first => {
+                Observed::Received(id, Outcome::Stored(_)) if id.number >= first => {
                     outcomes.push("stored".to_owned());
                 }
-                Observation::Told(id, outcome) if id.number >= first => {
+                Observed::Received(id, outcome) if id.number >= first => {
                     outcomes.push(format_outcome(&outcome))
                 }
                 observation => log_event(&observation, &mut lines),
             }
         }
-        outcomes.resize(keys as usize, format_outcome(&Outcome::NoAnswer));
+        outcomes.resize(keys as usize, NO_ANSWER.to_owned());
         for group in outcomes.chunk_by(|one, next| one == next) {
             lines.push(format!("{} {}", group.len(), group[0]));
         }
@@ -139,7 +141,11 @@ impl Runner {
     fn request(&mut self, user: User, node: NodeId, command: Command) -> Vec<String> {
         let mut lines = Vec::new();
         let outcome = self.send_and_wait(user, node, command, &mut lines);
-        lines.push(format_outcome(&outcome));
+        lines.push(
+            outcome
+                .as_ref()
+                .map_or_else(|| NO_ANSWER.to_owned(), format_outcome),
+        );
         lines
     }
 
@@ -150,26 +156,26 @@ impl Runner {
         node: NodeId,
         command: Command,
         lines: &mut Vec<String>,
-    ) -> Outcome {
+    ) -> Option<Outcome> {
         let key = command.key().clone();
         let id = self.send(node, command);
         let until = self.cluster.now() + REQUEST_TIMEOUT;
         loop {
             for observation in self.cluster.take_observations() {
                 match observation {
-                    Observation::Told(answered, outcome) if answered == id => {
+                    Observed::Received(answered, outcome) if answered == id => {
                         if let Outcome::Values(answer) | Outcome::Stored(answer) = &outcome {
                             let context = answer.siblings.context();
                             self.contexts.insert((user, key), context);
                         }
-                        return outcome;
+                        return Some(outcome);
                     }
                     observation => log_event(&observation, lines),
                 }
             }
             if !self.cluster.step(until) {
                 self.cluster.abandon_request(id);
-                return Outcome::NoAnswer;
+                return None;
             }
         }
     }
@@ -276,8 +282,8 @@ impl Runner {
 }
 
 /// Appends a line if the observation is a notable event.
-fn log_event(observation: &Observation, lines: &mut Vec<String>) {
-    let Observation::Event(NodeId(node), event) = observation else {
+fn log_event(observation: &Observed, lines: &mut Vec<String>) {
+    let Observed::Event(NodeId(node), event) = observation else {
         return;
     };
     let change = |version: &u64, status: &str| format!("the change to {version} {status}");
@@ -287,12 +293,12 @@ fn log_event(observation: &Observation, lines: &mut Vec<String>) {
         }
         Event::Hedged { .. } => format!("node {node} asks the other replicas, too"),
         Event::HintsExpired { expired } => format!("node {node} drops {expired} expired hints"),
-        Event::TombstonesForgotten { keys } => format!("node {node} forgets {keys} tombstones"),
+        Event::TombstonesPurged { keys } => format!("node {node} forgets {keys} tombstones"),
         Event::Dropped { versions, .. } => format!("node {node} drops {} versions", versions.len()),
         Event::SettingsAdopted { epoch } => format!("node {node} goes by epoch {epoch}"),
         Event::ChangeBegan { version, .. } => change(version, "began"),
         Event::ChangeEnded { version } => change(version, "ended"),
-        Event::ChangeWithdrawn { version } => change(version, "goes back"),
+        Event::ChangeAborted { version } => change(version, "goes back"),
         Event::ChangeStuck { version, waiting } => {
             change(version, &format!("waits for {}", ids(waiting.clone())))
         }
@@ -300,12 +306,12 @@ fn log_event(observation: &Observation, lines: &mut Vec<String>) {
             format!("node {node} leads the change to {version} on")
         }
         Event::ChangeRefused { reason } => {
-            format!("refused: {}", super::refusals::describe(reason))
+            format!("refused: {}", refusals::describe_change(reason))
         }
         // Most exchanges find no differences and are not logged.
-        Event::ExchangeEnded { with, tally, .. } if tally.differing > 0 => format!(
+        Event::ExchangeEnded { with, stats, .. } if stats.differing > 0 => format!(
             "node {node} compares with {}: differing buckets {}, cells received {}, sent {}",
-            with.0, tally.differing, tally.received, tally.sent
+            with.0, stats.differing, stats.received, stats.sent
         ),
         _ => return,
     });
@@ -325,12 +331,13 @@ fn format_outcome(outcome: &Outcome) -> String {
             answered,
             replicas,
             fallbacks,
+            ..
         } => {
             let responders = responders(replicas, fallbacks);
             format!("unreachable: {answered} of {needed} answered{responders}")
         }
-        Outcome::Refused(refusal) => format!("refused: {refusal}"),
-        Outcome::NoAnswer => "no answer".to_owned(),
+        Outcome::Refused(refusal) => format!("refused: {}", refusals::describe_request(*refusal)),
+        other => format!("{other:?}"),
     }
 }
 

@@ -20,7 +20,6 @@ pub(crate) mod tap;
 #[doc(hidden)]
 pub mod testing;
 mod timers;
-mod v1;
 mod wall_clocks;
 
 use std::cell::RefCell;
@@ -32,11 +31,11 @@ use std::time::Duration;
 use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::{NodeId, Ring};
 use ringlab_core::sorted::SortedMap;
-use ringlab_core::store::client::Client;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::{AppendId, message};
+use ringlab_core::store::protocol::AppendId;
+use ringlab_core::store::protocol::contents::TimerId;
 use ringlab_core::store::storage::{LsmSettings, RangeSet};
 use ringlab_core::store::{
     AdminCommand, Effect, Event, Input, Outcome, PeerMessage, RequestId, Timer,
@@ -49,6 +48,7 @@ use crate::world::history::History;
 use crate::world::network::{Endpoint, Network, NetworkOptions};
 use crate::world::random::SimRng;
 use crate::world::schedule::{Schedule, Slot};
+use crate::world::session::Session;
 
 use self::batches::{Batches, messages_in};
 pub(crate) use self::held::HOLD_STEP;
@@ -61,8 +61,8 @@ use self::tap::Tapped;
 use self::timers::Timers;
 use self::wall_clocks::WallClocks;
 pub use clients::USERS;
-pub(crate) use observation::{NodeEvent, Observed};
-pub use v1::{Observation, TimedEvent};
+pub(crate) use observation::NodeEvent;
+pub use observation::Observed;
 
 /// A shared handle to a node's disk, which survives restarts of the node.
 pub type NodeDisk = Rc<RefCell<SimulatedDisk>>;
@@ -98,7 +98,7 @@ pub struct InitialState {
 ///
 /// Time advances only in [`step`](Self::step) and [`run`](Self::run), and no fault occurs unless
 /// the caller injects it. Output is buffered without limit, so the caller must regularly drain
-/// [`take_replies`](Self::take_replies) and either [`take_events`](Self::take_events) or
+/// [`take_replies`](Self::take_replies) and
 /// [`take_observations`](Self::take_observations).
 ///
 /// A clone has its own disks, and continues exactly as the original would.
@@ -137,7 +137,7 @@ pub struct Cluster {
     /// No sync that starts before this instant ends before it, on any disk.
     disks_resume_at: Instant,
     /// One client per user.
-    clients: Vec<Client>,
+    clients: Vec<Session>,
     /// Pending requests that bypass the client library.
     direct: BTreeSet<RequestId>,
     holding: Holding,
@@ -162,8 +162,8 @@ pub struct CompletedRequest {
     pub at: Instant,
     /// The request number.
     pub number: u64,
-    /// The result of the request.
-    pub outcome: message::Outcome,
+    /// The result of the request, or `None` if it timed out.
+    pub outcome: Option<Outcome>,
 }
 
 /// An entry in the event queue.
@@ -218,7 +218,7 @@ impl Cluster {
             ScheduledEvent::Input(node, input) => self.handle(node, input),
             ScheduledEvent::Reply { id, outcome } => self.handle_reply(id, outcome),
             ScheduledEvent::ClientRetry(number) => self.retry_request(number),
-            ScheduledEvent::ClientTimeout(id) => self.notify_client(id, message::Outcome::NoAnswer),
+            ScheduledEvent::ClientTimeout(id) => self.notify_client(id, None),
             ScheduledEvent::Stored(node, last) => self.mark_durable(node, last),
             ScheduledEvent::SendBatch => self.send_batched_requests(),
         }
@@ -281,8 +281,8 @@ impl Cluster {
     /// whose clock was ahead and has been reset.
     #[must_use]
     pub fn last_probe_deadline(&self) -> Instant {
-        let detector_timers = [message::TimerId::Gossip, message::TimerId::Probe].map(Timer::from);
-        let is_detector_timer = |id| detector_timers.contains(&id);
+        let is_detector_timer =
+            |timer: Timer| matches!(timer.id(), TimerId::Gossip | TimerId::Probe);
         self.timers.last(is_detector_timer).unwrap_or(self.now)
     }
 

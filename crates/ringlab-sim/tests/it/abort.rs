@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use ringlab_core::ring::{NodeId, RingError, Weight};
 use ringlab_core::store::protocol::layout::{ChangeError, Layout, MembershipChange};
-use ringlab_core::store::protocol::message::{Event, NodeState};
+use ringlab_core::store::protocol::{Event, NodeState};
 
 use crate::harness::{
     Bug, Check, RARE_LOSS, Setup, TestCluster, assert_caught, for_each_seed, replayed_seed,
@@ -25,7 +25,7 @@ fn refusals(cluster: &TestCluster) -> Vec<ChangeError> {
 }
 
 fn is_aborted(cluster: &TestCluster) -> bool {
-    let aborted = |(_, event): &(NodeId, Event)| matches!(event, Event::ChangeWithdrawn { .. });
+    let aborted = |(_, event): &(NodeId, Event)| matches!(event, Event::ChangeAborted { .. });
     cluster.events.iter().any(aborted)
 }
 

@@ -10,7 +10,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::settings::AntiEntropy;
 use ringlab_core::store::protocol::layout::MembershipChange;
 use ringlab_core::store::protocol::merkle::FAN_OUT;
-use ringlab_core::store::protocol::message::{Event, ExchangeEnd, ExchangeRefusal, ExchangeStats};
+use ringlab_core::store::protocol::{Event, ExchangeEnd, ExchangeRefusal, ExchangeStats};
 
 use crate::harness::{Bug, Invariant, Setup, TestCluster, assert_caught, for_each_seed};
 
@@ -51,7 +51,7 @@ fn check_converged(cluster: &mut TestCluster) {
 /// Returns the finished exchanges, except those refused because anti-entropy was off.
 fn exchanges(cluster: &TestCluster) -> Vec<(ExchangeEnd, ExchangeStats)> {
     let ended = cluster.events.iter().filter_map(|(_, event)| match event {
-        Event::ExchangeEnded { end, tally, .. } => Some((*end, *tally)),
+        Event::ExchangeEnded { end, stats, .. } => Some((*end, *stats)),
         _ => None,
     });
     let off = ExchangeEnd::Refused(ExchangeRefusal::Off);

@@ -9,8 +9,9 @@ use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::health::Health;
+use ringlab_core::store::protocol::Event;
+use ringlab_core::store::protocol::contents::TimerId;
 use ringlab_core::store::protocol::layout::{MembershipChange, Stage};
-use ringlab_core::store::protocol::message::{Event, TimerId};
 use ringlab_core::store::storage::RangeSet;
 
 use crate::harness::{Bug, InjectedBug, Invariant, Setup, TestCluster, for_each_seed};

@@ -6,11 +6,11 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::client::ClientRequest;
+use ringlab_core::store::Request;
 use ringlab_core::store::model::pair::Value;
 use ringlab_core::store::model::settings::{AntiEntropy, Setting, Strictness};
 use ringlab_core::store::protocol::layout::{Change, MembershipChange};
-use ringlab_core::store::protocol::message::{Event, Outcome};
+use ringlab_core::store::protocol::{Event, Outcome};
 use ringlab_core::store::storage::disk::Disk;
 use ringlab_core::store::supervision::{SharedDisk, SpaceEstimate};
 use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
@@ -54,7 +54,7 @@ fn set_capacity(disk: &mut SimulatedDisk, capacity_bytes: u64) {
     });
 }
 
-fn request(cluster: &mut TestCluster, request: ClientRequest) -> Outcome {
+fn request(cluster: &mut TestCluster, request: Request) -> Outcome {
     let number = cluster.submit(0, request);
     while !cluster.outcomes.contains_key(&number) {
         cluster.step();
@@ -65,17 +65,17 @@ fn request(cluster: &mut TestCluster, request: ClientRequest) -> Outcome {
 /// Writes a key outside the preloaded dataset, and returns whether that succeeded.
 fn put(cluster: &mut TestCluster, number: u64) -> bool {
     let value = Value::new(&[number as u8; VALUE_BYTES]).unwrap();
-    let put = ClientRequest::Put(key(PRELOADED + number), value);
+    let put = Request::put(key(PRELOADED + number), value);
     matches!(request(cluster, put), Outcome::Stored(_))
 }
 
 fn delete(cluster: &mut TestCluster, number: u64) -> bool {
-    let delete = ClientRequest::Delete(key(PRELOADED + number));
+    let delete = Request::delete(key(PRELOADED + number));
     matches!(request(cluster, delete), Outcome::Stored(_))
 }
 
 fn is_readable(cluster: &mut TestCluster, number: u64) -> bool {
-    let outcome = request(cluster, ClientRequest::Get(key(PRELOADED + number)));
+    let outcome = request(cluster, Request::get(key(PRELOADED + number)));
     matches!(outcome, Outcome::Values(read) if read.siblings.bytes() == VALUE_BYTES as u64)
 }
 
@@ -276,10 +276,10 @@ fn node_that_lost_a_log_refills() {
                 cluster.heal();
                 cluster.run_for(6 * IDLE_TIME);
                 // Without its journal, a node may also have lost a checkpoint that its peers remember.
-                let is_cause = |what: &str| {
-                    what.contains(suffix) || suffix == ".journal" && what.contains("older copy")
+                let is_cause = |cause: &str| {
+                    cause.contains(suffix) || suffix == ".journal" && cause.contains("older copy")
                 };
-                let names_cause = |(_, event): &(NodeId, Event)| matches!(event, Event::Damaged { what, .. } if is_cause(what));
+                let names_cause = |(_, event): &(NodeId, Event)| matches!(event, Event::DataLost { cause, .. } if is_cause(cause));
                 assert!(cluster.events.iter().any(names_cause));
                 assert!(cluster.node(node).is_storage_healthy());
                 assert_eq!(cluster.node(node).load().keys, keys);
@@ -315,7 +315,7 @@ fn crashes_on_filling_disks_lose_nothing_and_report_no_loss() {
             set_capacity(&mut cluster.disk(node), u64::MAX);
             cluster.run_requests(10);
         }
-        let is_loss = |(_, event): &(NodeId, Event)| matches!(event, Event::Damaged { .. });
+        let is_loss = |(_, event): &(NodeId, Event)| matches!(event, Event::DataLost { .. });
         assert!(!cluster.events.iter().any(is_loss));
         let anti_entropy = AntiEntropy::new(Duration::from_millis(500), 16).unwrap();
         cluster.repair(anti_entropy, 40);

@@ -6,12 +6,13 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::client::ClientRequest;
+use ringlab_core::store::Request;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::{AntiEntropy, Setting, Strictness};
 use ringlab_core::store::model::version::Dot;
+use ringlab_core::store::protocol::contents::TimerId;
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::protocol::message::{Event, Outcome, TimerId};
+use ringlab_core::store::protocol::{Event, Outcome};
 use ringlab_core::store::storage::disk::Disk;
 use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
 
@@ -27,7 +28,7 @@ const SETTLE_TIME: Duration = Duration::from_secs(60);
 const KEY: u64 = 2_000;
 
 fn put(cluster: &mut TestCluster, key: &Key, number: u64) -> Outcome {
-    let request = cluster.submit(0, ClientRequest::Put(key.clone(), value(number)));
+    let request = cluster.submit(0, Request::put(key.clone(), value(number)));
     cluster.run_for(Duration::from_secs(5));
     cluster.outcomes[&request].clone()
 }
@@ -129,7 +130,7 @@ fn last_dot(cluster: &TestCluster) -> Dot {
         .iter()
         .rev()
         .find_map(|(_, event)| match event {
-            Event::Named { dot, .. } => Some(*dot),
+            Event::DotAssigned { dot, .. } => Some(*dot),
             _ => None,
         });
     assigned.unwrap()
@@ -172,8 +173,9 @@ fn wiped_node_assigns_no_dots_before_its_resync() {
         cluster.run_for(SETTLE_TIME);
         let events = cluster.events[before..].iter();
         let events = events.filter_map(|(node, event)| (*node == wiped).then_some(event));
-        let mut events = events.filter(|event| matches!(event, Event::Named { .. } | Event::Whole));
-        assert_eq!(events.next(), Some(&Event::Whole));
+        let mut events =
+            events.filter(|event| matches!(event, Event::DotAssigned { .. } | Event::Resynced));
+        assert_eq!(events.next(), Some(&Event::Resynced));
         // The wipe destroyed data, so only the uniqueness of dots is required here.
         cluster
             .checks
@@ -299,8 +301,8 @@ fn corrupt_table_is_resynced() {
                 .iter()
                 .any(|(source, event)| *source == node && predicate(event))
         };
-        if emitted(&cluster, |event| matches!(event, Event::Damaged { .. })) {
-            assert!(emitted(&cluster, |event| *event == Event::Whole));
+        if emitted(&cluster, |event| matches!(event, Event::DataLost { .. })) {
+            assert!(emitted(&cluster, |event| *event == Event::Resynced));
         }
         cluster.run_for(SETTLE_TIME);
         cluster.run_until_idle();
@@ -347,8 +349,8 @@ fn corruption_does_not_resurrect_released_records() {
             let of_node = cluster.events.iter().filter(|(source, _)| *source == node);
             of_node.map(|(_, event)| event).any(predicate)
         };
-        assert!(emitted(|event| matches!(event, Event::Damaged { .. })));
-        assert!(emitted(|event| *event == Event::Whole));
+        assert!(emitted(|event| matches!(event, Event::DataLost { .. })));
+        assert!(emitted(|event| *event == Event::Resynced));
         cluster.check_final_state();
         cluster
     });
@@ -383,8 +385,8 @@ fn node_resyncs_after_losing_layout() {
             let mut events = cluster.events[from..].iter();
             events.any(|(source, event)| *source == node && predicate(event))
         };
-        assert!(emitted(|event| matches!(event, Event::Damaged { .. })));
-        assert!(emitted(|event| *event == Event::Whole));
+        assert!(emitted(|event| matches!(event, Event::DataLost { .. })));
+        assert!(emitted(|event| *event == Event::Resynced));
         assert!(cluster.has_converged());
         cluster.run_requests(200);
         cluster.check_final_state();
@@ -400,7 +402,7 @@ fn group_commit_batches_syncs() {
     cluster.disk(NodeId(0)).set_faults(DiskFaults::NONE);
     cluster.disk(NodeId(0)).take_busy();
     for number in 0..200 {
-        cluster.submit(0, ClientRequest::Put(key(number + KEY), value(number)));
+        cluster.submit(0, Request::put(key(number + KEY), value(number)));
     }
     cluster.run_until_idle();
     let busy = cluster.disk(NodeId(0)).take_busy();

@@ -6,11 +6,11 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::client::ClientRequest;
+use ringlab_core::store::Request;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::{ReadRepair, Strictness};
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::protocol::message::{Answer, Event, NodeState, Outcome, Refusal};
+use ringlab_core::store::protocol::{Answer, Event, NodeState, Outcome, Refusal};
 
 use crate::harness::{Node, Setup, TestCluster, for_each_seed, key, value};
 
@@ -29,13 +29,13 @@ fn sloppy(seed: u64, nodes: usize) -> Setup {
 
 /// Writes a key through client 0, which reads it first if it has no context.
 fn put(cluster: &mut TestCluster, key: &Key, number: u64) -> Outcome {
-    let request = cluster.submit(0, ClientRequest::Put(key.clone(), value(number)));
+    let request = cluster.submit(0, Request::put(key.clone(), value(number)));
     cluster.run_for(REQUEST_TIME);
     cluster.outcomes[&request].clone()
 }
 
 fn get(cluster: &mut TestCluster, key: &Key) -> Outcome {
-    let request = cluster.submit(1, ClientRequest::Get(key.clone()));
+    let request = cluster.submit(1, Request::get(key.clone()));
     cluster.run_for(REQUEST_TIME);
     cluster.outcomes[&request].clone()
 }
@@ -66,7 +66,7 @@ fn strict_quorum_fails_without_replicas() {
     let mut cluster = TestCluster::new(Setup::new(1, 6));
     let key = key(3);
     let owners = cluster.owners(&key);
-    let known = cluster.submit(0, ClientRequest::Get(key.clone()));
+    let known = cluster.submit(0, Request::get(key.clone()));
     cluster.run_for(REQUEST_TIME);
     answer(&cluster.outcomes[&known]);
     cluster.isolate(&owners[1..]);
@@ -308,7 +308,7 @@ fn blocking_repair_makes_reads_monotonic() {
             get(&mut cluster, &key);
             let failed = {
                 cluster.isolate(&owners[1..]);
-                cluster.submit(1, ClientRequest::Put(key.clone(), value(7)))
+                cluster.submit(1, Request::put(key.clone(), value(7)))
             };
             cluster.run_for(REQUEST_TIME);
             assert!(matches!(

@@ -17,16 +17,15 @@ use std::time::Duration;
 use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::{NodeId, Ring};
 use ringlab_core::store::Input;
-use ringlab_core::store::client::ClientRequest;
+use ringlab_core::store::Request;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::node::{Identity, NodeResources, StartOptions};
-use ringlab_core::store::protocol::message::{
-    Event, Message, NodeState, Outcome, Random, RequestId, TimerId,
-};
+use ringlab_core::store::protocol::contents::{Message, TimerId};
+use ringlab_core::store::protocol::{Event, NodeState, Outcome, Random, RequestId};
 use ringlab_core::time::Instant;
 pub(crate) use ringlab_sim::world::cluster::Node;
-use ringlab_sim::world::cluster::{Cluster, InitialState, NodeDisk, Observation};
+use ringlab_sim::world::cluster::{Cluster, InitialState, NodeDisk, Observed};
 use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
 use ringlab_sim::world::random::SimRng;
 
@@ -53,7 +52,7 @@ pub(crate) struct TestCluster {
     pub(crate) filter: Rc<Filter>,
     /// The events that nodes have emitted.
     pub(crate) events: Vec<(NodeId, Event)>,
-    /// The outcomes of completed requests, by request number.
+    /// The outcomes of the requests that were answered, by request number.
     pub(crate) outcomes: BTreeMap<u64, Outcome>,
     inner: Cluster,
     settings: Settings,
@@ -63,6 +62,7 @@ pub(crate) struct TestCluster {
     next_node_id: u32,
     /// The client of each request, by request number.
     request_clients: Vec<usize>,
+    timeouts: usize,
     acknowledgements: u64,
     cut_links: BTreeSet<(NodeId, NodeId)>,
     isolated: BTreeSet<NodeId>,
@@ -100,6 +100,7 @@ impl TestCluster {
             steps: 0,
             next_node_id: setup.weights.len() as u32,
             request_clients: Vec::new(),
+            timeouts: 0,
             acknowledgements: 0,
             cut_links: BTreeSet::new(),
             isolated: BTreeSet::new(),
@@ -164,7 +165,7 @@ impl TestCluster {
     }
 
     /// Submits a request through a client and returns its number.
-    pub(crate) fn submit(&mut self, client: usize, request: ClientRequest) -> u64 {
+    pub(crate) fn submit(&mut self, client: usize, request: Request) -> u64 {
         let number = self.request_clients.len() as u64;
         self.request_clients.push(client);
         self.drive(|cluster| cluster.submit(client, number, request));
@@ -176,9 +177,9 @@ impl TestCluster {
         let client = self.random_below(CLIENTS as u64) as usize;
         let key = key(self.random_below(HOT_KEYS) + PRELOADED - HOT_KEYS / 2);
         let request = match self.random_below(5) {
-            0 | 1 => ClientRequest::Get(key),
-            2 | 3 => ClientRequest::Put(key, value(self.random_below(1_000_000))),
-            _ => ClientRequest::Delete(key),
+            0 | 1 => Request::get(key),
+            2 | 3 => Request::put(key, value(self.random_below(1_000_000))),
+            _ => Request::delete(key),
         };
         self.submit(client, request);
     }
@@ -232,7 +233,7 @@ impl TestCluster {
     fn is_idle(&self) -> bool {
         let is_gossip = |input: &Input| match input {
             Input::Message { message, .. } => {
-                matches!(message.clone().into_v1(), Some(Message::Gossip { .. }))
+                matches!(message.contents(), Message::Gossip { .. })
             }
             _ => false,
         };
@@ -242,17 +243,25 @@ impl TestCluster {
             .filter(|node| !self.killed.contains(&node.id()))
             .filter_map(Node::layout);
         let has_dead = layouts.any(|layout| self.killed.iter().any(|&dead| layout.has(dead)));
-        let is_periodic = |id| match id {
-            TimerId::Gossip | TimerId::Probe | TimerId::Collection => true,
+        let is_background = |id| match id {
+            TimerId::Gossip | TimerId::Probe | TimerId::TombstoneGc => true,
+            // No test waits for what these do.
+            TimerId::Admin
+            | TimerId::Checkpoint
+            | TimerId::Repair
+            | TimerId::LossLog
+            | TimerId::SharedDeadline(_)
+            | TimerId::ReadRetry
+            | TimerId::Announcement => true,
             TimerId::Settings => has_dead,
             _ => false,
         };
         // A node that no change has added keeps asking for the layout.
         let members = self.nodes().filter(|node| node.layout().is_some());
         let mut timers = members.flat_map(|node| self.inner.pending_timers(node.id()));
-        self.outcomes.len() == self.request_clients.len()
+        self.outcomes.len() + self.timeouts == self.request_clients.len()
             && self.inner.pending_inputs().all(is_gossip)
-            && timers.all(is_periodic)
+            && timers.all(is_background)
     }
 
     fn step_until(&mut self, until: Instant) -> bool {
@@ -282,22 +291,25 @@ impl TestCluster {
             self.observe(observation);
         }
         for reply in self.inner.take_replies() {
-            self.outcomes.insert(reply.number, reply.outcome);
+            match reply.outcome {
+                Some(outcome) => _ = self.outcomes.insert(reply.number, outcome),
+                None => self.timeouts += 1,
+            }
         }
         result
     }
 
-    fn observe(&mut self, observation: Observation) {
+    fn observe(&mut self, observation: Observed) {
         let client_of = |id: RequestId| self.request_clients[id.number as usize];
         self.checks.observe(&observation, &self.inner, client_of);
         match observation {
-            Observation::Event(node, event) => {
+            Observed::Event(node, event) => {
                 if matches!(event, Event::State(_)) {
                     self.update_coordinators();
                 }
                 self.events.push((node, event));
             }
-            Observation::Replied(_, id, Outcome::Stored(_)) => self.check_crash_safety(id),
+            Observed::Replied(_, id, Outcome::Stored(_)) => self.check_crash_safety(id),
             _ => {}
         }
     }

@@ -5,7 +5,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab_core::ring::{NodeId, Weight};
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::protocol::message::{Event, NodeState};
+use ringlab_core::store::protocol::{Event, NodeState};
 
 use crate::harness::{Setup, TestCluster, for_each_seed};
 

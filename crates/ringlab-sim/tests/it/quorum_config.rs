@@ -6,8 +6,8 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab_core::ring::{NodeId, Replication, Spread};
 use ringlab_core::store::model::quorum::QuorumConfig;
+use ringlab_core::store::protocol::Event;
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::protocol::message::Event;
 
 use crate::harness::{Bug, Check, Setup, TestCluster, assert_caught, for_each_seed};
 

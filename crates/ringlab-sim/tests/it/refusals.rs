@@ -4,8 +4,8 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab_core::ring::{NodeId, RingError, Weight};
+use ringlab_core::store::protocol::Event;
 use ringlab_core::store::protocol::layout::{ChangeError, MembershipChange};
-use ringlab_core::store::protocol::message::Event;
 
 use crate::harness::{Setup, TestCluster, for_each_seed};
 

@@ -6,10 +6,10 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::client::ClientRequest;
+use ringlab_core::store::Request;
 use ringlab_core::store::model::settings::Strictness;
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::protocol::message::{Event, NodeState, Outcome};
+use ringlab_core::store::protocol::{Event, NodeState, Outcome};
 
 use crate::harness::{
     Bug, Check, FIRST_JOINER, Invariant, LOST, RARE_LOSS, Setup, TestCluster, assert_caught,
@@ -215,7 +215,7 @@ fn returning_lost_node_delivers_hints() {
         let owners = cluster.owners(&key);
         cluster.isolate(&owners[..2]);
         cluster.run_for(SETTLE_TIME);
-        let request = cluster.submit(0, ClientRequest::Put(key.clone(), value(7)));
+        let request = cluster.submit(0, Request::put(key.clone(), value(7)));
         cluster.run_for(SETTLE_TIME);
         assert!(matches!(cluster.outcomes[&request], Outcome::Stored(_)));
         let holder = cluster.nodes().find(|node| node.hints() > 0);
@@ -282,10 +282,12 @@ fn wiped_node_resyncs_during_change() {
             cluster.run_requests(200);
             assert!(change_ended(&cluster), "the change is stuck");
             let events = cluster.events.iter().filter(|(source, _)| *source == wiped);
-            let resynced = events.clone().position(|(_, event)| *event == Event::Whole);
+            let resynced = events
+                .clone()
+                .position(|(_, event)| *event == Event::Resynced);
             let detected = events
                 .clone()
-                .position(|(_, event)| matches!(event, Event::Damaged { .. }));
+                .position(|(_, event)| matches!(event, Event::DataLost { .. }));
             assert!(detected.is_some() && resynced > detected);
             cluster.check_final_state();
             cluster

@@ -4,8 +4,8 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::client::ClientRequest;
-use ringlab_core::store::protocol::message::{Event, Outcome};
+use ringlab_core::store::Request;
+use ringlab_core::store::protocol::{Event, Outcome};
 
 use crate::harness::{Setup, TestCluster, for_each_seed, key, value};
 
@@ -22,26 +22,26 @@ fn values(cluster: &TestCluster, number: u64) -> Vec<Vec<u8>> {
 #[test]
 fn reads_overwrites_and_deletes_preloaded_key() {
     let mut cluster = TestCluster::new(Setup::new(1, 5));
-    let first = cluster.submit(0, ClientRequest::Get(key(41)));
+    let first = cluster.submit(0, Request::get(key(41)));
     cluster.run_until_idle();
     assert_eq!(
         values(&cluster, first),
         [b"42"],
         "a preloaded value is the row's request count"
     );
-    let put = cluster.submit(1, ClientRequest::Put(key(41), value(7)));
+    let put = cluster.submit(1, Request::put(key(41), value(7)));
     cluster.run_until_idle();
     assert!(matches!(cluster.outcomes[&put], Outcome::Stored(_)));
-    let second = cluster.submit(2, ClientRequest::Get(key(41)));
+    let second = cluster.submit(2, Request::get(key(41)));
     cluster.run_until_idle();
     assert_eq!(
         values(&cluster, second),
         [b"7"],
         "a client without a context reads before it writes"
     );
-    cluster.submit(2, ClientRequest::Delete(key(41)));
+    cluster.submit(2, Request::delete(key(41)));
     cluster.run_until_idle();
-    let third = cluster.submit(1, ClientRequest::Get(key(41)));
+    let third = cluster.submit(1, Request::get(key(41)));
     cluster.run_until_idle();
     assert!(values(&cluster, third).is_empty());
     assert_eq!(cluster.checks.violations, []);
@@ -51,21 +51,21 @@ fn reads_overwrites_and_deletes_preloaded_key() {
 fn concurrent_writes_create_siblings_until_merged() {
     let mut cluster = TestCluster::new(Setup::new(2, 5));
     for client in 0..2 {
-        cluster.submit(client, ClientRequest::Get(key(1)));
+        cluster.submit(client, Request::get(key(1)));
     }
     cluster.run_until_idle();
     for client in 0..2 {
-        cluster.submit(client, ClientRequest::Put(key(1), value(client as u64)));
+        cluster.submit(client, Request::put(key(1), value(client as u64)));
     }
     cluster.run_until_idle();
-    let both = cluster.submit(2, ClientRequest::Get(key(1)));
+    let both = cluster.submit(2, Request::get(key(1)));
     cluster.run_until_idle();
     let mut both = values(&cluster, both);
     both.sort();
     assert_eq!(both, [b"0", b"1"]);
-    cluster.submit(2, ClientRequest::Put(key(1), value(9)));
+    cluster.submit(2, Request::put(key(1), value(9)));
     cluster.run_until_idle();
-    let one = cluster.submit(0, ClientRequest::Get(key(1)));
+    let one = cluster.submit(0, Request::get(key(1)));
     cluster.run_until_idle();
     assert_eq!(values(&cluster, one), [b"9"]);
 }
@@ -73,7 +73,7 @@ fn concurrent_writes_create_siblings_until_merged() {
 #[test]
 fn read_emits_events_in_order() {
     let mut cluster = TestCluster::new(Setup::new(3, 5));
-    let number = cluster.submit(0, ClientRequest::Get(key(5)));
+    let number = cluster.submit(0, Request::get(key(5)));
     cluster.run_until_idle();
     let is_request_event = |event: &&Event| !matches!(event, Event::State(_));
     let events: Vec<&Event> = cluster

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::settings::{AntiEntropy, Setting, TABLE};
-use ringlab_core::store::protocol::message::Outcome;
+use ringlab_core::store::protocol::Outcome;
 
 use crate::harness::{Bug, Check, Node, Setup, TestCluster, for_each_seed};
 

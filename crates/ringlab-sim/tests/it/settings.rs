@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::settings::{Setting, TABLE};
+use ringlab_core::store::protocol::Event;
 use ringlab_core::store::protocol::layout::{ChangeError, MembershipChange};
-use ringlab_core::store::protocol::message::Event;
 
 use crate::harness::{Setup, TestCluster, for_each_seed};
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::protocol::layout::{ChangeError, Layout, MembershipChange, Stage, Step};
-use ringlab_core::store::protocol::message::{Event, NodeState};
+use ringlab_core::store::protocol::{Event, NodeState};
 
 use crate::harness::{Node, RARE_LOSS, Setup, TestCluster, for_each_seed, replayed_seed};
 

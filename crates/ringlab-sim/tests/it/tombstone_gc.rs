@@ -6,10 +6,10 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::client::ClientRequest;
+use ringlab_core::store::Request;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::{AntiEntropy, Strictness};
-use ringlab_core::store::protocol::message::{Event, Outcome};
+use ringlab_core::store::protocol::{Event, Outcome};
 
 use crate::harness::{
     Bug, CLIENTS, InjectedBug, Node, PRELOADED, Setup, TestCluster, for_each_seed, key, value,
@@ -38,15 +38,15 @@ fn new_key() -> Key {
     key(PRELOADED + 5)
 }
 
-fn execute(cluster: &mut TestCluster, request: ClientRequest) -> Outcome {
+fn execute(cluster: &mut TestCluster, request: Request) -> Outcome {
     let number = cluster.submit(0, request);
     cluster.run_for(REQUEST_TIME);
     cluster.outcomes[&number].clone()
 }
 
 fn put_and_delete(cluster: &mut TestCluster, key: &Key) {
-    execute(cluster, ClientRequest::Put(key.clone(), value(1)));
-    let deleted = execute(cluster, ClientRequest::Delete(key.clone()));
+    execute(cluster, Request::put(key.clone(), value(1)));
+    let deleted = execute(cluster, Request::delete(key.clone()));
     assert!(matches!(deleted, Outcome::Stored(_)), "{deleted:?}");
 }
 
@@ -76,10 +76,11 @@ fn purged_key_can_be_rewritten() {
         assert_eq!(nodes_with_record(&cluster, &key), 3);
         cluster.run_for(PURGE_TIME);
         assert_eq!(nodes_with_record(&cluster, &key), 0);
-        let began = |(_, event): &(NodeId, Event)| matches!(event, Event::CollectionBegan { .. });
+        let began =
+            |(_, event): &(NodeId, Event)| matches!(event, Event::TombstoneCheckBegan { .. });
         assert!(cluster.events.iter().any(began));
 
-        execute(&mut cluster, ClientRequest::Put(key.clone(), value(2)));
+        execute(&mut cluster, Request::put(key.clone(), value(2)));
         assert_eq!(values(&cluster, &key), 3);
         let cell = cluster.node(cluster.owners(&key)[0]).cell(&key).unwrap();
         assert_eq!(
@@ -95,7 +96,7 @@ fn purged_key_can_be_rewritten() {
 fn keeps_tombstone_over_preloaded_row() {
     let mut cluster = TestCluster::new(setup(1));
     let loaded = key(41);
-    let deleted = execute(&mut cluster, ClientRequest::Delete(loaded.clone()));
+    let deleted = execute(&mut cluster, Request::delete(loaded.clone()));
     assert!(matches!(deleted, Outcome::Stored(_)), "{deleted:?}");
     cluster.run_for(PURGE_TIME);
     assert_eq!(
@@ -113,10 +114,10 @@ fn with_isolated_replica(bug: Bug) -> (TestCluster, Key) {
     setup.bug = bug;
     let mut cluster = TestCluster::new(setup);
     let key = new_key();
-    execute(&mut cluster, ClientRequest::Put(key.clone(), value(1)));
+    execute(&mut cluster, Request::put(key.clone(), value(1)));
     let isolated = cluster.owners(&key)[2];
     cluster.isolate(&[isolated]);
-    let deleted = execute(&mut cluster, ClientRequest::Delete(key.clone()));
+    let deleted = execute(&mut cluster, Request::delete(key.clone()));
     assert!(matches!(deleted, Outcome::Stored(_)), "{deleted:?}");
     cluster.run_for(PURGE_TIME);
     (cluster, key)
@@ -149,10 +150,10 @@ fn catches_purge_despite_stale_replica() {
     buggy.bug = Bug::Campaign(InjectedBug::NothingElseSaid);
     let mut cluster = TestCluster::new(buggy);
     let key = new_key();
-    execute(&mut cluster, ClientRequest::Put(key.clone(), value(1)));
+    execute(&mut cluster, Request::put(key.clone(), value(1)));
     let behind = cluster.owners(&key)[2];
     cluster.isolate(&[behind]);
-    execute(&mut cluster, ClientRequest::Delete(key.clone()));
+    execute(&mut cluster, Request::delete(key.clone()));
     cluster.heal();
     cluster.run_for(PURGE_TIME);
     repair(&mut cluster);
@@ -184,7 +185,7 @@ fn waits_for_pending_hint() {
     let owners = cluster.owners(&key);
     cluster.isolate(&owners);
     cluster.run_for(DETECTION_TIME);
-    let stored = cluster.submit(1, ClientRequest::Put(key.clone(), value(2)));
+    let stored = cluster.submit(1, Request::put(key.clone(), value(2)));
     cluster.run_for(REQUEST_TIME);
     let outcome = &cluster.outcomes[&stored];
     assert!(matches!(outcome, Outcome::Stored(_)), "{outcome:?}");
@@ -208,10 +209,10 @@ fn hint_expires_before_purge() {
     let key = new_key();
     let isolated = cluster.owners(&key)[1];
     cluster.isolate(&[isolated]);
-    execute(&mut cluster, ClientRequest::Put(key.clone(), value(1)));
+    execute(&mut cluster, Request::put(key.clone(), value(1)));
     assert!(hints(&cluster) > 0);
     cluster.heal();
-    execute(&mut cluster, ClientRequest::Delete(key.clone()));
+    execute(&mut cluster, Request::delete(key.clone()));
     cluster.run_for(GRACE);
     assert_eq!(hints(&cluster), 0);
     let expired = |(_, event): &(NodeId, Event)| matches!(event, Event::HintsExpired { .. });
@@ -236,14 +237,14 @@ fn with_late_holder(bug: Bug) -> (TestCluster, Key) {
     let key = new_key();
     let isolated = cluster.owners(&key)[1];
     cluster.isolate(&[isolated]);
-    execute(&mut cluster, ClientRequest::Put(key.clone(), value(1)));
+    execute(&mut cluster, Request::put(key.clone(), value(1)));
     let holder = cluster.nodes().find(|node| node.hints() > 0).unwrap();
     let holder = holder.id();
     cluster.crash(holder);
     cluster.heal();
     cluster.run_for(DETECTION_TIME);
     // Retry, because the client may pick the crashed holder as its coordinator.
-    let mut tries = (0..CLIENTS).map(|_| execute(&mut cluster, ClientRequest::Delete(key.clone())));
+    let mut tries = (0..CLIENTS).map(|_| execute(&mut cluster, Request::delete(key.clone())));
     assert!(tries.any(|outcome| matches!(outcome, Outcome::Stored(_))));
     cluster.run_for(PURGE_TIME);
     cluster.restart(holder);

@@ -4,9 +4,9 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::client::ClientRequest;
+use ringlab_core::store::Request;
 use ringlab_core::store::model::settings::{Merge, Setting};
-use ringlab_core::store::protocol::message::{Event, Options, Outcome, Refusal};
+use ringlab_core::store::protocol::{Event, Options, Outcome, Refusal};
 
 use crate::harness::{Invariant, Setup, TestCluster, assert_caught, for_each_seed, key, value};
 
@@ -74,12 +74,12 @@ fn sibling_limit_rejects_concurrent_write() {
     cluster.run_until_idle();
     cluster.checks.allow_refusals = true;
     for client in 0..2 {
-        cluster.submit(client, ClientRequest::Get(key(3)));
+        cluster.submit(client, Request::get(key(3)));
     }
     cluster.run_until_idle();
     // Both clients have read the preloaded value, so the second write would add a sibling.
     let mut put = |client: usize| {
-        let put = cluster.submit(client, ClientRequest::Put(key(3), value(client as u64)));
+        let put = cluster.submit(client, Request::put(key(3), value(client as u64)));
         cluster.run_until_idle();
         cluster.outcomes[&put].clone()
     };
@@ -90,12 +90,12 @@ fn sibling_limit_rejects_concurrent_write() {
     };
     assert_eq!(put(1), Outcome::Refused(refusal));
     // A client that reads first can still write.
-    let read = cluster.submit(2, ClientRequest::Get(key(3)));
+    let read = cluster.submit(2, Request::get(key(3)));
     cluster.run_until_idle();
     assert!(
         matches!(&cluster.outcomes[&read], Outcome::Values(answer) if answer.siblings.versions().len() == 1)
     );
-    let put = cluster.submit(2, ClientRequest::Put(key(3), value(9)));
+    let put = cluster.submit(2, Request::put(key(3), value(9)));
     cluster.run_until_idle();
     assert!(matches!(cluster.outcomes[&put], Outcome::Stored(_)));
     cluster.check_final_state();

@@ -7,15 +7,19 @@ use ringlab_core::HashRing;
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::ring::{NodeId, TokenRange};
+use ringlab_core::store::Parameter;
 use ringlab_core::store::model::health::{GossipUpdate, Health, Status};
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::settings::{BucketCount, Epoch, Merge, Setting, Settings};
 use ringlab_core::store::model::version::{Actor, Dot, Siblings, VersionVector};
+use ringlab_core::store::protocol::contents::*;
 use ringlab_core::store::protocol::layout::{
     Change, ChangeError, Layout, Lead, MembershipChange, Placement, Stage, Step,
 };
 use ringlab_core::store::protocol::merkle::Scope;
-use ringlab_core::store::protocol::message::*;
+use ringlab_core::store::protocol::{
+    Difference, ExchangeHeader, ExchangeRefusal, HintId, NewVersion, NodeState, RequestId,
+};
 use ringlab_core::store::storage::{Batch, RangeSet};
 use ringlab_wire::*;
 
@@ -71,42 +75,42 @@ pub(crate) fn frames() -> Vec<Frame> {
 fn replication() -> Vec<Message> {
     use Message::*;
     let request = RequestId { number: 300, leg: 1 };
-    let (stage, place, hint, age) = (STAGE, Some(NODE), HintId(4), Duration::from_millis(1500));
+    let (stage, intended, hint, age) = (STAGE, Some(NODE), HintId(4), Duration::from_millis(1500));
     let (context, value, merge) = (record().context(), Value::new(b"jam").ok(), Merge::Siblings);
     let write = NewVersion { context, value, merge, clock_pairs: 50, siblings_max: 100 }.into();
     vec![
-        Read { request, stage, key: key(), place },
+        Read { request, stage, key: key(), intended },
         ReadReply { request, siblings: record() },
-        Write { request, stage, key: key(), write, place, life: 7 },
-        OtherLife { request, life: 7 },
+        Write { request, stage, key: key(), write, intended, generation: 7 },
+        WrongGeneration { request, generation: 7 },
         Written { request, siblings: record() },
-        Replicate { request, stage, key: key(), siblings: record(), place },
+        Replicate { request, stage, key: key(), siblings: record(), intended },
         Replicated { request },
         Declined { request },
         TooManySiblings { request, siblings: 101, limit: 100 },
         Repair { stage, key: key(), siblings: record() },
-        HandOver { hint, stage, key: key(), siblings: record(), place, age },
-        HandedOver { hint },
+        Hint { hint, stage, key: key(), siblings: record(), intended, age },
+        HintStored { hint },
     ]
 }
 
 #[rustfmt::skip]
 fn background() -> Vec<Message> {
-    use Message::{Collection, Gossip, Settings};
-    let (node, asker, number) = (NODE, NodeId(2), 3);
-    let rumour = GossipUpdate { node, status: Status { incarnation: 4, health: Health::Down } };
+    use Message::{Gossip, Settings, TombstoneGc};
+    let (node, origin, number) = (NODE, NodeId(2), 3);
+    let update = GossipUpdate { node, status: Status { incarnation: 4, health: Health::Down } };
     let gossip =
-        |probe| Gossip { probe, version: 5, waits: true, epoch: EPOCH, rumours: vec![rumour] };
+        |probe| Gossip { probe, version: 5, is_waiting: true, epoch: EPOCH, updates: vec![update] };
     vec![
-        gossip(Probe::Ask { asker, number }),
-        gossip(Probe::AskFor { node, number }),
-        gossip(Probe::Answer { node, asker, number }),
-        Settings(SettingsMessage::Wanted([(Setting::W, 3)].into())),
-        Settings(SettingsMessage::Adopt(Box::default())),
-        Settings(SettingsMessage::Taken(EPOCH)),
-        Collection(TombstoneGcMessage::Ask { number, stage: STAGE, cells: records().into() }),
-        Collection(TombstoneGcMessage::NothingElse { number, places: vec![0, 2] }),
-        Collection(TombstoneGcMessage::Forget { stage: STAGE, cells: records().into() }),
+        gossip(Probe::Ping { origin, number }),
+        gossip(Probe::PingRequest { node, number }),
+        gossip(Probe::Ack { node, origin, number }),
+        Settings(SettingsMessage::ChangeRequest(Parameter::from_settings(&[(Setting::W, 3)]))),
+        Settings(SettingsMessage::Update(Box::default())),
+        Settings(SettingsMessage::Ack(EPOCH)),
+        TombstoneGc(TombstoneGcMessage::Check { number, stage: STAGE, tombstones: records().into() }),
+        TombstoneGc(TombstoneGcMessage::Confirm { number, indices: vec![0, 2] }),
+        TombstoneGc(TombstoneGcMessage::Purge { stage: STAGE, tombstones: records().into() }),
     ]
 }
 
@@ -115,24 +119,24 @@ fn membership() -> Vec<MembershipMessage> {
     use MembershipMessage as M;
     let (version, number, ranges, cells) = (5, 3, tokens(), records());
     vec![
-        M::Wanted(change().wanted.clone().into()),
+        M::ChangeRequest(change().wanted.clone().into()),
         M::Refused(ChangeError::Unheard(NODE)),
-        M::WithdrawWanted([NODE].into()),
-        M::Withdraw(change(), lead()),
-        M::Lead(change(), lead()),
-        M::Follows { change: change(), term: 2, step: Some(Step::Retired) },
-        M::InForce { version, placement: placement(2), led_by: Some(NODE) },
+        M::AbortRequest([NODE].into()),
+        M::Abort(change(), lead()),
+        M::Takeover(change(), lead()),
+        M::TakeoverAck { change: change(), term: 2, step: Some(Step::Retired) },
+        M::Layout { version, placement: placement(2), led_by: Some(NODE) },
         M::Announce(change()),
-        M::TakenUp(change()),
-        M::Take(STAGE),
-        M::Taken(STAGE),
+        M::AnnounceAck(change()),
+        M::Advance(STAGE),
+        M::AdvanceAck(STAGE),
         M::Stream { version },
         M::Streaming { version },
         M::Streamed { version },
         M::Batch(Batch { version, number, ranges, loaded: None, cells, load: LOAD }.into()),
         M::BatchStored { version, number },
-        M::Inquire { life: 7, stage: STAGE },
-        M::Known { life: 7, stage: Some(STAGE) },
+        M::Poll { generation: 7, stage: STAGE },
+        M::PollReply { generation: 7, stage: Some(STAGE) },
     ]
 }
 
@@ -140,16 +144,16 @@ fn membership() -> Vec<MembershipMessage> {
 fn anti_entropy() -> Vec<AntiEntropyMessage> {
     use AntiEntropyMessage::*;
     let (number, until, buckets) = (3, Some(Token(99)), BucketCount::new(1024).unwrap());
-    let question = ExchangeHeader { number, scope: Scope { version: 5, ranges: 6, buckets } };
+    let header = ExchangeHeader { number, scope: Scope { version: 5, ranges: 6, buckets } };
     vec![
-        Digests { question, height: 1, digests: vec![(2, u64::MAX)] },
+        Digests { header, height: 1, digests: vec![(2, u64::MAX)] },
         Differing { number, nodes: vec![2] },
-        Keys { question, tokens: tokens(), keys: vec![(key(), 4)] },
-        Cells { number, difference: Difference { until, cells: records(), lacking: vec![key()] } },
-        Push { question, cells: records().into() },
+        Keys { header, tokens: tokens(), keys: vec![(key(), 4)] },
+        Records { number, difference: Difference { until, cells: records(), lacking: vec![key()] } },
+        Push { header, records: records().into() },
         Pushed { number },
         Fetch { number, tokens: RangeSet::default().complement() },
-        Fetched { number, cells: records().into(), until },
+        Fetched { number, records: records().into(), until },
         Refused { number, reason: ExchangeRefusal::Unreadable },
     ]
 }

@@ -21,7 +21,6 @@ const CRATES: &[(&str, &[&str])] = &[
             "store::model",
             "store::storage",
             "store::protocol",
-            "store::client",
             "store::coordinator",
             "store::gossip",
             "store::replica",

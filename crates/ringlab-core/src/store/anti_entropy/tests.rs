@@ -18,9 +18,9 @@ use crate::store::model::version::{Actor, Dot, Siblings, VersionVector};
 use crate::store::node::{Node, held_ranges, testing};
 use crate::store::protocol::layout::Placement;
 use crate::store::protocol::merkle::FAN_OUT;
-use crate::store::protocol::message::{
+use crate::store::protocol::{
     AntiEntropyMessage, Effect, Event, ExchangeStats, Input, Message, NewVersion, RequestId,
-    SettingsMessage, TimerId,
+    SettingsMessage, Timer, TimerId,
 };
 use crate::store::storage::disk::MemoryDisk;
 use crate::store::storage::{Lsm, RangeSet, Storage};
@@ -111,7 +111,7 @@ struct NodePair {
 
 /// The disk timer repeats at this interval for as long as the clock stands still.
 const UPKEEP_INTERVAL: std::time::Duration = std::time::Duration::from_secs(1);
-const START_EXCHANGE: Input = Input::Timer(TimerId::AntiEntropy);
+const START_EXCHANGE: Input = Input::Timer(Timer(TimerId::AntiEntropy));
 
 impl NodePair {
     fn new(storages: [Storage; 2], buckets: [u32; 2]) -> Self {
@@ -145,8 +145,14 @@ impl NodePair {
             .versioned_settings()
             .next((from, 0), &values)
             .unwrap();
-        let message = Message::Settings(SettingsMessage::Adopt(adopted.into()));
-        self.handle(node, Input::Message { from, message });
+        let message = Message::Settings(SettingsMessage::Update(Box::new(adopted.into())));
+        self.handle(
+            node,
+            Input::Message {
+                from,
+                message: message.into(),
+            },
+        );
     }
 
     /// Delivers an input and all resulting messages, syncs and slices of background work. No other
@@ -158,17 +164,20 @@ impl NodePair {
                 match effect {
                     Effect::Send { message, .. } => {
                         self.messages += 1;
-                        let Message::AntiEntropy(message) = message else {
+                        let Message::AntiEntropy(message) = message.0 else {
                             panic!("{message:?}");
                         };
                         let from = self.nodes[node].id();
                         let message = (self.tamper)(message).map(Message::AntiEntropy);
-                        let input = message.map(|message| Input::Message { from, message });
+                        let input = message.map(|message| Input::Message {
+                            from,
+                            message: message.into(),
+                        });
                         inputs.extend(input.map(|input| (1 - node, input)));
                     }
                     Effect::Sync => inputs.push_back((node, Input::Sync)),
                     Effect::SetTimer {
-                        id: id @ TimerId::Disk,
+                        id: id @ Timer(TimerId::Disk),
                         at,
                     } if at < Instant::ZERO + UPKEEP_INTERVAL => {
                         inputs.push_back((node, Input::Timer(id)))
@@ -184,7 +193,7 @@ impl NodePair {
         self.messages = 0;
         self.handle(0, START_EXCHANGE);
         match self.events.last() {
-            Some(&Event::ExchangeEnded { end, tally, .. }) => (end, tally),
+            Some(&Event::ExchangeEnded { end, stats, .. }) => (end, stats),
             other => panic!("{other:?}"),
         }
     }
@@ -293,25 +302,25 @@ fn one_exchange_converges_both_replicas() {
 #[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_incomplete_and_wasteful_exchanges() {
     let only_pulls: fn(AntiEntropyMessage) -> Option<AntiEntropyMessage> = |message| match message {
-        AntiEntropyMessage::Cells { number, difference } => {
+        AntiEntropyMessage::Records { number, difference } => {
             let lacking = Vec::new();
             let difference = Difference {
                 lacking,
                 ..difference
             };
-            Some(AntiEntropyMessage::Cells { number, difference })
+            Some(AntiEntropyMessage::Records { number, difference })
         }
         other => Some(other),
     };
     let only_pushes: fn(AntiEntropyMessage) -> Option<AntiEntropyMessage> = |message| match message
     {
-        AntiEntropyMessage::Cells { number, difference } => {
+        AntiEntropyMessage::Records { number, difference } => {
             let cells = Vec::new();
             let difference = Difference {
                 cells,
                 ..difference
             };
-            Some(AntiEntropyMessage::Cells { number, difference })
+            Some(AntiEntropyMessage::Records { number, difference })
         }
         other => Some(other),
     };
@@ -325,12 +334,12 @@ fn catches_incomplete_and_wasteful_exchanges() {
         };
     let sends_duplicates: fn(AntiEntropyMessage) -> Option<AntiEntropyMessage> =
         |message| match message {
-            AntiEntropyMessage::Cells {
+            AntiEntropyMessage::Records {
                 number,
                 mut difference,
             } => {
                 difference.cells = vec![difference.cells; 3].concat();
-                Some(AntiEntropyMessage::Cells { number, difference })
+                Some(AntiEntropyMessage::Records { number, difference })
             }
             other => Some(other),
         };
@@ -405,7 +414,7 @@ fn next_exchange_recovers_from_lost_message() {
         |message| {
             (!matches!(message, AntiEntropyMessage::Digests { height: 1, .. })).then_some(message)
         },
-        |message| (!matches!(message, AntiEntropyMessage::Cells { .. })).then_some(message),
+        |message| (!matches!(message, AntiEntropyMessage::Records { .. })).then_some(message),
         |message| (!matches!(message, AntiEntropyMessage::Push { .. })).then_some(message),
         |message| (!matches!(message, AntiEntropyMessage::Pushed { .. })).then_some(message),
     ];
@@ -421,7 +430,7 @@ fn next_exchange_recovers_from_lost_message() {
         let before = pair.messages;
         pair.handle(0, START_EXCHANGE);
         assert_eq!(pair.messages, before);
-        pair.handle(0, Input::Timer(TimerId::Exchange));
+        pair.handle(0, Input::Timer(Timer(TimerId::Exchange)));
         let late = ExchangeEnd::Late;
         assert!(
             matches!(pair.events.last(), Some(Event::ExchangeEnded { end, .. }) if *end == late)
@@ -482,8 +491,8 @@ fn finds_writes_made_between_exchanges() {
             clock_pairs: 50,
             siblings_max: 100,
         }),
-        place: None,
-        life: 0,
+        intended: None,
+        generation: 0,
     };
     let mut siblings = Siblings::default();
     let dot = Dot {
@@ -496,7 +505,7 @@ fn finds_writes_made_between_exchanges() {
         stage,
         key: key(2),
         siblings,
-        place: None,
+        intended: None,
     };
     // The last case delivers a version that both nodes already have.
     for (node, message, differing) in [
@@ -506,7 +515,10 @@ fn finds_writes_made_between_exchanges() {
         (1, replicate, 0),
     ] {
         let from = pair.nodes[node].id();
-        let input = Input::Message { from, message };
+        let input = Input::Message {
+            from,
+            message: message.into(),
+        };
         for input in [input, Input::Sync] {
             testing::step(&mut pair.nodes[node], Instant::ZERO, input);
         }

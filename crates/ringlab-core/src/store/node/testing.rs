@@ -7,7 +7,9 @@ use crate::ring::NodeId;
 use crate::store::model::settings::Settings;
 use crate::store::model::version::ClusterId;
 use crate::store::protocol::layout::Layout;
-use crate::store::protocol::{AntiEntropyMessage, Effect, Input, Message, PeerMessage, message};
+use crate::store::protocol::{
+    AdminCommand, AntiEntropyMessage, Effect, Input, Message, PeerMessage, TimerId,
+};
 use crate::store::storage::disk::{Disk, MemoryDisk};
 use crate::time::Instant;
 
@@ -40,15 +42,16 @@ pub(crate) fn empty(id: NodeId, settings: Settings) -> Node {
     recovered(id, settings, NodeResources::new(MemoryDisk::default()))
 }
 
-/// Processes one input. Returns the effects that the exhaustive types can express, since tests can
-/// match on those. A conditional fetch appears as a plain one, whose replies it also accepts. Peers
-/// confirm checkpoints and reports of a loss at once.
-pub(crate) fn step<D: Disk>(
-    node: &mut Node<D>,
-    now: Instant,
-    input: message::Input,
-) -> Vec<message::Effect> {
-    let mut inputs = vec![input.into()];
+/// Returns an operator's command that asks for no reply.
+pub(crate) const fn admin(command: AdminCommand) -> Input {
+    Input::Admin { id: None, command }
+}
+
+/// Processes one input, and returns its effects without the [bookkeeping](is_bookkeeping). A conditional
+/// fetch appears as a plain one, whose replies it also accepts. Peers confirm checkpoints and reports of a
+/// loss at once.
+pub(crate) fn step<D: Disk>(node: &mut Node<D>, now: Instant, input: Input) -> Vec<Effect> {
+    let mut inputs = vec![input];
     let mut effects = Vec::new();
     while let Some(input) = inputs.pop() {
         let earlier = effects.len();
@@ -63,7 +66,29 @@ pub(crate) fn step<D: Disk>(
             *fetch = AntiEntropyMessage::Fetch { number, tokens };
         }
     }
-    effects.into_iter().filter_map(Effect::into_v1).collect()
+    effects.retain(|effect| !is_bookkeeping(effect));
+    effects
+}
+
+/// Returns whether `effect` only keeps peers informed of checkpoints, missed writes or losses.
+fn is_bookkeeping(effect: &Effect) -> bool {
+    match effect {
+        Effect::Send { message, .. } => matches!(
+            message.0,
+            Message::Checkpoint { .. }
+                | Message::CheckpointReply { .. }
+                | Message::MissedWrites { .. }
+                | Message::MissedWritesAck { .. }
+                | Message::LossLog { .. }
+        ),
+        Effect::SetTimer { id, .. } | Effect::CancelTimer(id) => {
+            matches!(
+                id.0,
+                TimerId::Checkpoint | TimerId::Repair | TimerId::LossLog
+            )
+        }
+        _ => false,
+    }
 }
 
 fn confirmation(effect: &Effect) -> Option<Input> {

@@ -14,6 +14,7 @@ mod state_loss;
 
 use std::sync::Arc;
 
+use super::testing::admin;
 use super::*;
 use crate::ring::{NodeSpec, Ring, TokenRange, Weight};
 use crate::store::membership::leader::STEP_RETRIES_MAX;
@@ -21,9 +22,9 @@ use crate::store::model::pair::{Key, Value};
 use crate::store::model::settings::{Merge, REQUEST_DEADLINE, Settings};
 use crate::store::model::version::{Siblings, VersionVector};
 use crate::store::protocol::layout::{Change, MembershipChange, Stage, Step};
-use crate::store::protocol::message::{
-    Command, Effect, Event, Input, MembershipMessage, Message, NewVersion, NodeState, Options,
-    Outcome, OutcomeSummary, Refusal, RequestId, TimerId,
+use crate::store::protocol::{
+    AdminCommand, Command, Effect, Event, Input, MembershipMessage, Message, NewVersion, NodeState,
+    Outcome, OutcomeSummary, Refusal, RequestId, Timer, TimerId,
 };
 use crate::store::replica::journal::Entry;
 use crate::store::storage::RangeSet;
@@ -59,17 +60,16 @@ fn handle(node: &mut Node, input: Input) -> Vec<Effect> {
 }
 
 fn client_request(id: RequestId, command: Command) -> Input {
-    let options = Options::default();
-    Input::Request {
-        id,
-        command,
-        options,
-    }
+    let request = command.into();
+    Input::Request { id, request }
 }
 
 fn from(from: u32, message: Message) -> Input {
     let from = NodeId(from);
-    Input::Message { from, message }
+    Input::Message {
+        from,
+        message: message.into(),
+    }
 }
 
 fn key(number: u64) -> Key {
@@ -99,8 +99,8 @@ fn write(key: Key, version: u64) -> Message {
             clock_pairs: 50,
             siblings_max: 100,
         }),
-        place: None,
-        life: 0,
+        intended: None,
+        generation: 0,
     }
 }
 
@@ -111,13 +111,13 @@ fn replicate(key: Key, version: u64) -> Message {
         stage: Stage { version, step },
         key,
         siblings: Siblings::preloaded(Value::new(b"1").unwrap()),
-        place: None,
+        intended: None,
     }
 }
 
 fn sends(effects: &[Effect]) -> Vec<(&NodeId, &Message)> {
     let sends = effects.iter().filter_map(|effect| match effect {
-        Effect::Send { to, message } => Some((to, message)),
+        Effect::Send { to, message } => Some((to, &message.0)),
         _ => None,
     });
     sends.collect()
@@ -154,7 +154,8 @@ fn acknowledges_write_once_after_sync() {
 fn duplicate_write_gets_one_dot() {
     let mut node = node(1, 5);
     let dots_issued = |effects: &[Effect]| {
-        let is_dot = |effect: &&Effect| matches!(effect, Effect::Observe(Event::Named { .. }));
+        let is_dot =
+            |effect: &&Effect| matches!(effect, Effect::Observe(Event::DotAssigned { .. }));
         effects.iter().filter(is_dot).count()
     };
     let key = key_of(1, 5, true);
@@ -186,13 +187,13 @@ fn ignores_duplicate_of_declined_write() {
 fn rejects_write_for_other_generation() {
     let mut node = node(1, 5);
     let mut write = write(key_of(1, 5, true), 1);
-    if let Message::Write { life, .. } = &mut write {
-        *life = 7;
+    if let Message::Write { generation, .. } = &mut write {
+        *generation = 7;
     }
     let effects = handle(&mut node, from(2, write));
     assert!(matches!(
         sends(&effects)[..],
-        [(&NodeId(2), Message::OtherLife { life: 0, .. })]
+        [(&NodeId(2), Message::WrongGeneration { generation: 0, .. })]
     ));
     assert_eq!(node.storage().try_records().unwrap().len(), 0);
 }
@@ -241,7 +242,7 @@ fn read_waits_for_pending_sync() {
         request,
         stage: Stage { version: 1, step },
         key,
-        place: None,
+        intended: None,
     };
     assert!(sends(&handle(&mut node, from(3, read))).is_empty());
     let stored = handle(&mut node, Input::Sync);
@@ -284,7 +285,7 @@ fn empty_node_accepts_writes_only_at_announced() {
             stage: Stage { version: 2, step },
             key: key_of(1, 5, true),
             siblings: Siblings::preloaded(Value::new(b"1").unwrap()),
-            place: None,
+            intended: None,
         };
         let effects = handle(&mut node, from(2, message));
         let declined = matches!(sends(&effects)[..], [(_, Message::Declined { .. })]);
@@ -321,7 +322,7 @@ fn unanswered_request_fails_at_deadline() {
     let effects = handle(&mut node, Input::Timer(timer));
     let (needed, answered) = (2, 0);
     let answer = OutcomeSummary::QuorumUnreachable { needed, answered };
-    let is_answer = |effect: &Effect| matches!(effect, Effect::Observe(Event::Answered { answer: a, .. }) if *a == answer);
+    let is_answer = |effect: &Effect| matches!(effect, Effect::Observe(Event::Answered { outcome: a, .. }) if *a == answer);
     assert!(effects.iter().any(is_answer));
     assert_eq!(node.requests_in_flight(), 0);
 }
@@ -374,7 +375,7 @@ fn stuck_leader_reports_once_and_backs_off() {
         add: vec![spec(3)],
         ..MembershipChange::default()
     });
-    let planned = handle(&mut leader, Input::Admin(request));
+    let planned = handle(&mut leader, admin(AdminCommand::Change(request)));
     assert!(
         announcements(&planned) == 0,
         "the announcement is not durable yet"
@@ -386,10 +387,10 @@ fn stuck_leader_reports_once_and_backs_off() {
         "all peers, including the new one"
     );
     for _ in 0..STEP_RETRIES_MAX {
-        let again = handle(&mut leader, Input::Timer(TimerId::Step));
+        let again = handle(&mut leader, Input::Timer(Timer(TimerId::Step)));
         assert_eq!(announcements(&again), 3);
     }
-    let effects = handle(&mut leader, Input::Timer(TimerId::Step));
+    let effects = handle(&mut leader, Input::Timer(Timer(TimerId::Step)));
     let stuck = Event::ChangeStuck {
         version: 2,
         waiting: vec![NodeId(1), NodeId(2), NodeId(3)],
@@ -399,7 +400,7 @@ fn stuck_leader_reports_once_and_backs_off() {
     assert_eq!(announcements(&effects), 3);
     let mut waits = vec![retry_deadline(&effects)];
     for _ in 0..9 {
-        let again = handle(&mut leader, Input::Timer(TimerId::Step));
+        let again = handle(&mut leader, Input::Timer(Timer(TimerId::Step)));
         assert!(!again.iter().any(is_stuck), "reported only once");
         assert_eq!(announcements(&again), 3);
         waits.push(retry_deadline(&again));
@@ -411,11 +412,16 @@ fn stuck_leader_reports_once_and_backs_off() {
         version: 2,
         step: Step::Announced,
     };
-    let taken = |node| from(node, Message::Membership(MembershipMessage::Taken(stage)));
+    let taken = |node| {
+        from(
+            node,
+            Message::Membership(MembershipMessage::AdvanceAck(stage)),
+        )
+    };
     for node in 1..=3 {
         handle(&mut leader, taken(node));
     }
-    let streams = handle(&mut leader, Input::Timer(TimerId::Step));
+    let streams = handle(&mut leader, Input::Timer(Timer(TimerId::Step)));
     let stream = |message: &Message| {
         matches!(
             message,
@@ -429,7 +435,7 @@ fn stuck_leader_reports_once_and_backs_off() {
 fn retry_deadline(effects: &[Effect]) -> Instant {
     let step = effects.iter().find_map(|effect| match effect {
         Effect::SetTimer {
-            id: TimerId::Step,
+            id: Timer(TimerId::Step),
             at,
         } => Some(*at),
         _ => None,
@@ -444,11 +450,11 @@ fn leader_polls_streaming_sources() {
         add: vec![spec(3)],
         ..MembershipChange::default()
     });
-    handle(&mut leader, Input::Admin(request));
+    handle(&mut leader, admin(AdminCommand::Change(request)));
     handle(&mut leader, Input::Sync);
     let (version, step) = (2, Step::Announced);
     for id in 1..=3 {
-        let taken = MembershipMessage::Taken(Stage { version, step });
+        let taken = MembershipMessage::AdvanceAck(Stage { version, step });
         handle(&mut leader, from(id, Message::Membership(taken)));
     }
     for id in 1..3 {
@@ -467,7 +473,7 @@ fn leader_polls_streaming_sources() {
     let time_out = |leader: &mut Node, responsive: &[u32]| {
         let mut reported = Vec::new();
         for _ in 0..2 * STEP_RETRIES_MAX {
-            let effects = handle(leader, Input::Timer(TimerId::Step));
+            let effects = handle(leader, Input::Timer(Timer(TimerId::Step)));
             assert_eq!(stream_requests(&effects), 2, "{effects:?}");
             reported.extend(effects.iter().filter_map(|effect| match effect {
                 Effect::Observe(Event::ChangeStuck { waiting, .. }) => Some(waiting.clone()),
@@ -511,7 +517,10 @@ fn repeats_ack_and_never_skips_steps() {
         let mut effects = handle(&mut node, from(0, announce()));
         effects.extend(handle(&mut node, Input::Sync));
         let taken = |message: &Message| {
-            matches!(message, Message::Membership(MembershipMessage::TakenUp(_)))
+            matches!(
+                message,
+                Message::Membership(MembershipMessage::AnnounceAck(_))
+            )
         };
         assert!(matches!(sends(&effects)[..], [(_, message)] if taken(message)));
     }
@@ -519,13 +528,13 @@ fn repeats_ack_and_never_skips_steps() {
         version: 2,
         step: Step::Released,
     };
-    let skip = Message::Membership(MembershipMessage::Take(stage));
+    let skip = Message::Membership(MembershipMessage::Advance(stage));
     let effects = handle(&mut node, from(0, skip));
     let sent = sends(&effects);
     assert!(
         matches!(
             sent[..],
-            [(_, Message::Membership(MembershipMessage::TakenUp(_)))]
+            [(_, Message::Membership(MembershipMessage::AnnounceAck(_)))]
         ),
         "expected a report of the current stage: {sent:?}"
     );
@@ -554,12 +563,13 @@ fn departing_node_refuses_requests_before_its_release_is_synced() {
         remove: vec![NodeId(1)],
         ..MembershipChange::default()
     };
-    let mut inputs = std::collections::VecDeque::from([(0, Input::Admin(removal.into()))]);
+    let mut inputs =
+        std::collections::VecDeque::from([(0, admin(AdminCommand::Change(removal.into())))]);
     while nodes[1].layout().unwrap().has(NodeId(1)) {
         let (id, input) = inputs.pop_front().unwrap();
         for effect in handle(&mut nodes[id as usize], input) {
             match effect {
-                Effect::Send { to, message } => inputs.push_back((to.0, from(id, message))),
+                Effect::Send { to, message } => inputs.push_back((to.0, from(id, message.0))),
                 Effect::Sync => inputs.push_back((id, Input::Sync)),
                 _ => {}
             }

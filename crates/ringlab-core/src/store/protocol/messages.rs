@@ -43,6 +43,13 @@ const GOSSIP_UPDATE_BYTES: u64 = 16;
 #[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub struct PeerMessage(pub(crate) Message);
 
+#[doc(hidden)]
+impl From<Message> for PeerMessage {
+    fn from(contents: Message) -> Self {
+        Self(contents)
+    }
+}
+
 impl PeerMessage {
     /// Returns the contents, for the simulator. They are not part of the stable API.
     #[doc(hidden)]

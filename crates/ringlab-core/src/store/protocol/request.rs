@@ -122,6 +122,12 @@ impl Request {
         &self.command
     }
 
+    /// Returns the request's overrides of the cluster's settings.
+    #[must_use]
+    pub const fn options(&self) -> Options {
+        self.options
+    }
+
     /// Returns the condition of a conditional write.
     #[must_use]
     pub const fn condition(&self) -> Option<&Condition> {

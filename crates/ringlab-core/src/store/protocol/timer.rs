@@ -10,6 +10,13 @@ use super::RequestId;
 pub struct Timer(pub(crate) TimerId);
 
 impl Timer {
+    /// Returns what the timer is for. Not part of the stable API.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn id(self) -> TimerId {
+        self.0
+    }
+
     /// Returns whether the timer runs a slice of storage work, which a driver may postpone in favour
     /// of requests.
     #[must_use]
@@ -18,9 +25,16 @@ impl Timer {
     }
 }
 
+#[doc(hidden)]
+impl From<TimerId> for Timer {
+    fn from(id: TimerId) -> Self {
+        Self(id)
+    }
+}
+
 /// Identifies one of a node's timers. Setting a pending timer reschedules it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) enum TimerId {
+pub enum TimerId {
     /// A request's deadline.
     Request(RequestId),
     /// Retransmission of the leader's messages for the current membership step.

@@ -11,8 +11,8 @@ use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::{ClusterId, Dot, Siblings, VersionVector};
 use ringlab_core::store::node::{Node, NodeResources, StartOptions};
+use ringlab_core::store::protocol::contents::TimerId;
 use ringlab_core::store::protocol::layout::Layout;
-use ringlab_core::store::protocol::message::TimerId;
 use ringlab_core::store::storage::disk::MemoryDisk;
 use ringlab_core::store::{Effect, Event, Input, Outcome, PeerMessage, Request, RequestId, Timer};
 
@@ -239,9 +239,9 @@ impl System {
     /// Returns whether the model explores this timer. Deadlines are optional because they can end a
     /// request in any state, which multiplies the state space.
     fn can_fire(&self, timer: Timer) -> bool {
-        match timer.into_v1() {
-            Some(TimerId::Patience(_)) => true,
-            Some(TimerId::Request(_)) => self.deadlines_expire,
+        match timer.id() {
+            TimerId::Fallback(_) => true,
+            TimerId::Request(_) => self.deadlines_expire,
             _ => false,
         }
     }

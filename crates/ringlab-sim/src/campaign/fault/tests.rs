@@ -10,7 +10,7 @@ use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::protocol::layout::MembershipChange;
 
 use super::*;
-use crate::world::cluster::{Cluster, Observation};
+use crate::world::cluster::{Cluster, Observed};
 use crate::world::origin::{START_TIME, steady_cluster, uniform_ring};
 use crate::world::random::SimRng;
 
@@ -125,8 +125,7 @@ fn restart_loop_ends_with_node_running() {
     }
     assert_eq!(cluster.now(), START_TIME + duration);
     ongoing.end(&mut cluster);
-    let is_crash =
-        |observation: &Observation| matches!(observation, Observation::Crashed(NodeId(1)));
+    let is_crash = |observation: &Observed| matches!(observation, Observed::Crashed(NodeId(1)));
     let crashes = cluster
         .take_observations()
         .into_iter()

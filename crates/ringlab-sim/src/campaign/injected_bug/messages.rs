@@ -5,10 +5,10 @@ use std::sync::Arc;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::health::{GossipUpdate, Health};
 use ringlab_core::store::model::version::{Siblings, VersionVector};
-use ringlab_core::store::protocol::layout::{Lead, MembershipChange, Stage, Step};
-use ringlab_core::store::protocol::message::{
+use ringlab_core::store::protocol::contents::{
     AntiEntropyMessage, MembershipMessage, Message, TombstoneGcMessage,
 };
+use ringlab_core::store::protocol::layout::{Lead, MembershipChange, Stage, Step};
 
 use super::{InjectedBug, Tampered};
 
@@ -36,7 +36,7 @@ pub(super) fn tamper(bug: InjectedBug, from: NodeId, to: NodeId, message: Messag
             None
         }
         // The receiver would otherwise learn that no member knows that layout, and delete the copy.
-        (InjectedBug::CopyAstray, Message::Membership(MembershipMessage::Inquire { .. })) => None,
+        (InjectedBug::CopyAstray, Message::Membership(MembershipMessage::Poll { .. })) => None,
         (InjectedBug::CopyAstray, message) => {
             if let Some(copy) = repair_from_later_layout(&message) {
                 forged.push((from, NodeId(to.0 ^ 1), copy));
@@ -49,12 +49,12 @@ pub(super) fn tamper(bug: InjectedBug, from: NodeId, to: NodeId, message: Messag
             let siblings = Siblings::default();
             Some(Message::ReadReply { request, siblings })
         }
-        (InjectedBug::HintsKept, Message::HandOver { .. }) => None,
-        (InjectedBug::HintNotStored, Message::HandOver { hint, .. }) => {
-            reply(Message::HandedOver { hint });
+        (InjectedBug::HintsKept, Message::Hint { .. }) => None,
+        (InjectedBug::HintNotStored, Message::Hint { hint, .. }) => {
+            reply(Message::HintStored { hint });
             None
         }
-        (InjectedBug::HintStorm, message @ Message::HandOver { .. }) => {
+        (InjectedBug::HintStorm, message @ Message::Hint { .. }) => {
             forged.extend((0..STORM_COPIES).map(|_| (from, to, message.clone())));
             Some(message)
         }
@@ -70,7 +70,7 @@ pub(super) fn tamper(bug: InjectedBug, from: NodeId, to: NodeId, message: Messag
             }
             Some(Message::AntiEntropy(message))
         }
-        (InjectedBug::NothingElseSaid, Message::Collection(message)) => {
+        (InjectedBug::NothingElseSaid, Message::TombstoneGc(message)) => {
             approve_purge(message, reply)
         }
         (_, Message::Membership(message)) => tamper_membership(bug, to, message, reply),
@@ -85,12 +85,15 @@ pub(super) fn tamper(bug: InjectedBug, from: NodeId, to: NodeId, message: Messag
 
 /// Answers a tombstone GC query on behalf of its receiver, approving every key.
 fn approve_purge(message: TombstoneGcMessage, reply: impl FnOnce(Message)) -> Option<Message> {
-    let TombstoneGcMessage::Ask { number, cells, .. } = message else {
-        return Some(Message::Collection(message));
+    let TombstoneGcMessage::Check {
+        number, tombstones, ..
+    } = message
+    else {
+        return Some(Message::TombstoneGc(message));
     };
-    let places = (0..cells.len() as u32).collect();
-    let nothing_else = TombstoneGcMessage::NothingElse { number, places };
-    reply(Message::Collection(nothing_else));
+    let indices = (0..tombstones.len() as u32).collect();
+    let nothing_else = TombstoneGcMessage::Confirm { number, indices };
+    reply(Message::TombstoneGc(nothing_else));
     None
 }
 
@@ -104,34 +107,32 @@ fn tamper_membership(
     // Affects half of the nodes, and only after a takeover.
     let is_affected = |lead: &Lead| lead.term > 0 && lead.leader != to && to.0.is_multiple_of(2);
     match (bug, message) {
-        (InjectedBug::StepNotTaken, MembershipMessage::Take(stage))
+        (InjectedBug::StepNotTaken, MembershipMessage::Advance(stage))
             if stage.step == Step::Released && to.0.is_multiple_of(2) =>
         {
-            reply(Message::Membership(MembershipMessage::Taken(stage)));
+            reply(Message::Membership(MembershipMessage::AdvanceAck(stage)));
             None
         }
         // The node would otherwise learn the final layout from a peer.
-        (InjectedBug::StepNotTaken, MembershipMessage::InForce { .. })
-            if to.0.is_multiple_of(2) =>
-        {
+        (InjectedBug::StepNotTaken, MembershipMessage::Layout { .. }) if to.0.is_multiple_of(2) => {
             None
         }
-        (InjectedBug::StepsLost, MembershipMessage::Take(_)) => None,
-        (InjectedBug::LeadNotHeeded, MembershipMessage::Lead(change, lead))
+        (InjectedBug::StepsLost, MembershipMessage::Advance(_)) => None,
+        (InjectedBug::LeadNotHeeded, MembershipMessage::Takeover(change, lead))
             if is_affected(&lead) =>
         {
-            reply(Message::Membership(MembershipMessage::Follows {
+            reply(Message::Membership(MembershipMessage::TakeoverAck {
                 change,
                 term: lead.term,
                 step: Some(Step::Announced),
             }));
             None
         }
-        (InjectedBug::LeadNotHeeded, MembershipMessage::Withdraw(change, lead))
+        (InjectedBug::LeadNotHeeded, MembershipMessage::Abort(change, lead))
             if is_affected(&lead) =>
         {
             let (version, step) = (change.version, Step::Withdrawn);
-            reply(Message::Membership(MembershipMessage::Taken(Stage {
+            reply(Message::Membership(MembershipMessage::AdvanceAck(Stage {
                 version,
                 step,
             })));
@@ -155,7 +156,7 @@ fn repair_from_later_layout(message: &Message) -> Option<Message> {
         stage,
         key,
         siblings,
-        place: None,
+        intended: None,
         ..
     } = message
     else {
@@ -182,16 +183,16 @@ fn newest_only(siblings: &Siblings) -> Siblings {
 
 /// Builds a request to remove the first node that a gossip message reports as down.
 fn removal_request(message: &Message) -> Option<Message> {
-    let Message::Gossip { rumours, .. } = message else {
+    let Message::Gossip { updates, .. } = message else {
         return None;
     };
     let down = |update: &&GossipUpdate| update.status.health == Health::Down;
-    let remove = vec![rumours.iter().find(down)?.node];
+    let remove = vec![updates.iter().find(down)?.node];
     let request = MembershipChange {
         remove,
         ..MembershipChange::default()
     };
-    Some(Message::Membership(MembershipMessage::Wanted(Arc::new(
-        request,
-    ))))
+    Some(Message::Membership(MembershipMessage::ChangeRequest(
+        Arc::new(request),
+    )))
 }

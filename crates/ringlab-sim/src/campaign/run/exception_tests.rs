@@ -6,7 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::rc::Rc;
 
 use ringlab_core::store::model::settings::Settings;
-use ringlab_core::store::protocol::message::{AntiEntropyMessage, MembershipMessage, Message};
+use ringlab_core::store::protocol::contents::{AntiEntropyMessage, MembershipMessage, Message};
 use ringlab_core::store::storage::disk::Disk;
 
 use super::regression_tests::{run_with_tables, timings};
@@ -79,13 +79,13 @@ impl Interceptor for NodeLeftBehind {
     fn on_message(&self, _: &Cluster, from: NodeId, to: NodeId, message: Message) -> Tampered {
         let mut tampered = Tampered::default();
         match message {
-            Message::Membership(MembershipMessage::Take(stage))
+            Message::Membership(MembershipMessage::Advance(stage))
                 if (to, stage.version) == (RESTORED, SECOND_VERSION) =>
             {
-                let taken = Message::Membership(MembershipMessage::Taken(stage));
+                let taken = Message::Membership(MembershipMessage::AdvanceAck(stage));
                 tampered.forged.push((to, from, taken));
             }
-            Message::Membership(MembershipMessage::InForce { version, .. })
+            Message::Membership(MembershipMessage::Layout { version, .. })
                 if (to, version) == (RESTORED, SECOND_VERSION) => {}
             message => tampered.delivered = Some(message),
         }

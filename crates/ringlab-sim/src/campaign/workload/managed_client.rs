@@ -1,4 +1,4 @@
-//! A simulated user that delegates contexts, retries and timeouts to the library's [`Client`].
+//! A simulated user that delegates contexts, retries and timeouts to a [`Session`].
 //!
 //! It infers from the responses alone which writes the client's contexts should cover, so that the
 //! oracle can check the client too.
@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::client::{Client, ClientAction, ClientInput, Retries};
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::protocol::{
     Answer, Command, Outcome, Refusal, Request, RequestId, RequestKind,
@@ -17,15 +16,16 @@ use super::user::{make_value, random_options, value_names};
 use super::{Operation, OperationData, OperationRecord, OperationStatus};
 use crate::campaign::oracle::Writes;
 use crate::world::random::SimRng;
+use crate::world::session::{self, Retries, Session};
 
 /// Offset that keeps request numbers distinct from those of other users.
 const REQUEST_NUMBER_OFFSET: u64 = 1 << 40;
 
-/// Runs queued operations through a [`Client`] and returns the resulting actions to the caller.
+/// Runs queued operations through a [`Session`] and returns the resulting actions to the caller.
 #[derive(Clone, Debug)]
 pub(super) struct ManagedClient {
     number: usize,
-    client: Client,
+    client: Session,
     rng: SimRng,
     waiting: VecDeque<Operation>,
     active: Option<ActiveOperation>,
@@ -78,7 +78,7 @@ pub(super) enum Action {
 impl ManagedClient {
     /// Creates a client for user `number`, with retries enabled.
     pub(super) fn new(number: usize, seed: u64) -> Self {
-        let mut client = Client::default();
+        let mut client = Session::default();
         client.set_retries(Retries::STANDARD);
         Self {
             number,
@@ -160,9 +160,9 @@ impl ManagedClient {
         });
         self.requests += 1;
         let number = REQUEST_NUMBER_OFFSET + self.requests;
-        let request = request.with_options(random_options(&mut self.rng));
-        let input = ClientInput::SubmitWithCachedContext { number, request };
-        let action = self.step(coordinators, input);
+        self.client.set_options(random_options(&mut self.rng));
+        self.client.set_coordinators(coordinators.iter().copied());
+        let action = self.client.submit(&mut self.rng, number, request);
         Vec::from_iter(self.apply(action, now))
     }
 
@@ -175,16 +175,15 @@ impl ManagedClient {
         coordinators: &[NodeId],
         now: Instant,
     ) -> Vec<Action> {
-        let input = ClientInput::Reply {
-            id,
-            outcome: outcome.cloned(),
-        };
-        let action = self.step(coordinators, input);
+        self.client.set_coordinators(coordinators.iter().copied());
+        let action = self
+            .client
+            .handle_reply(&mut self.rng, id, outcome.cloned());
         // The client accepted the response if it finished or moved to the next leg instead of
         // retrying.
         let is_accepted = match &action {
-            Some(ClientAction::Finish { .. }) => true,
-            Some(ClientAction::Send { id: next, .. }) => next.leg == id.leg + 1,
+            Some(session::Action::Finish { .. }) => true,
+            Some(session::Action::Send { id: next, .. }) => next.leg == id.leg + 1,
             _ => false,
         };
         if is_accepted && let Some(outcome) = outcome {
@@ -200,7 +199,8 @@ impl ManagedClient {
             self.timers.remove(&(at, timer));
             match timer {
                 Timer::Retry(number) => {
-                    let action = self.step(coordinators, ClientInput::BackoffElapsed { number });
+                    self.client.set_coordinators(coordinators.iter().copied());
+                    let action = self.client.retry(&mut self.rng, number);
                     actions.extend(self.apply(action, now));
                 }
                 Timer::Timeout(id) if self.awaits(id) => {
@@ -244,14 +244,9 @@ impl ManagedClient {
         }
     }
 
-    fn step(&mut self, coordinators: &[NodeId], input: ClientInput) -> Option<ClientAction> {
-        self.client.set_coordinators(coordinators.iter().copied());
-        self.client.step(&mut self.rng, input)
-    }
-
-    fn apply(&mut self, action: Option<ClientAction>, now: Instant) -> Option<Action> {
+    fn apply(&mut self, action: Option<session::Action>, now: Instant) -> Option<Action> {
         match action? {
-            ClientAction::Send {
+            session::Action::Send {
                 to,
                 id,
                 request,
@@ -266,14 +261,13 @@ impl ManagedClient {
                     read,
                 })
             }
-            ClientAction::Wait { number, delay } => {
+            session::Action::Wait { number, delay } => {
                 self.timers.insert((now + delay, Timer::Retry(number)));
                 None
             }
-            ClientAction::Finish { outcome, .. } => {
+            session::Action::Finish { outcome, .. } => {
                 self.complete(outcome.as_ref(), now).map(Action::Complete)
             }
-            _ => None,
         }
     }
 

@@ -2,7 +2,7 @@
 
 use crate::world::cluster::Node;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::protocol::{Outcome, Request, RequestId, RequestKind, message};
+use ringlab_core::store::protocol::{Outcome, Request, RequestId, RequestKind};
 use ringlab_core::time::Instant;
 
 use super::managed_client::{Action, ManagedClient};
@@ -26,7 +26,7 @@ pub struct Users {
     rng: SimRng,
     /// Number of retries per operation.
     retries: u32,
-    /// If present, runs the last user's supported operations through the library's client.
+    /// If present, runs the last user's supported operations through a session.
     client: Option<ManagedClient>,
 }
 
@@ -45,7 +45,7 @@ impl Users {
         }
     }
 
-    /// Routes the last user's supported operations through the library's client.
+    /// Routes the last user's supported operations through a session.
     #[must_use]
     pub fn with_managed_client(self, seed: u64) -> Self {
         let client = Some(ManagedClient::new(self.count(), seed));
@@ -113,18 +113,6 @@ impl Users {
             self.users[user].waiting.push_back(operation);
             self.start_next(user, cluster, oracle);
         }
-    }
-
-    /// Delivers a response to the user waiting for it, if any.
-    pub fn handle_response(
-        &mut self,
-        id: RequestId,
-        outcome: &message::Outcome,
-        cluster: &mut Cluster,
-        oracle: &mut Oracle,
-    ) {
-        let outcome = Outcome::from_v1(outcome.clone());
-        self.receive(id, outcome.as_ref(), cluster, oracle);
     }
 
     /// Delivers a coordinator's reply, or `None` for a timeout.
@@ -286,7 +274,8 @@ impl Users {
         }
         let target = (command.key(), command.kind());
         oracle.record_request(active.id, (user.number, now), target, read);
-        cluster.request_with(options, coordinator, active.id, command);
+        let request = Request::from(command).with_options(options);
+        cluster.send_direct(coordinator, active.id, request);
     }
 }
 

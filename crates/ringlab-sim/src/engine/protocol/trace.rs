@@ -2,8 +2,8 @@
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
+use ringlab_core::store::Refusal;
 use ringlab_core::store::model::quorum::Fallback;
-use ringlab_core::store::protocol::message;
 use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
@@ -101,7 +101,7 @@ pub enum Answer {
         answered: u32,
     },
     /// The request was rejected without being attempted.
-    Refused(message::Refusal),
+    Refused(Refusal),
     /// The client timed out.
     NoAnswer,
 }

@@ -3,8 +3,8 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+use ringlab_core::store;
 use ringlab_core::store::model::health::Health;
-use ringlab_core::store::protocol::message;
 
 use super::*;
 use crate::engine::protocol::{Condition, Fault, PossibleDataLoss};
@@ -60,7 +60,7 @@ fn requests_without_quorum_time_out_then_fail_fast() {
     };
     assert_eq!(failed, unreachable);
     engine.advance(CONVERGENCE_TIME);
-    let refused = Answer::Refused(message::Refusal::TooFewReplicasUp);
+    let refused = Answer::Refused(store::Refusal::TooFewReplicasUp);
     assert_eq!(answer_to(&mut engine, get("key-9")), refused);
     fault(&mut engine, Fault::Heal);
     engine.advance(CONVERGENCE_TIME);

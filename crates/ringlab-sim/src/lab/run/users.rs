@@ -2,10 +2,9 @@
 
 use std::collections::VecDeque;
 
-use ringlab_core::store::Event;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::message::Outcome;
+use ringlab_core::store::{Event, Outcome};
 
 use super::read_checker::misses;
 use super::tracer::VALUE_BYTES_SHOWN;
@@ -91,10 +90,10 @@ impl Users {
         Some(())
     }
 
-    pub(super) fn record_answer(&mut self, number: u64, outcome: &Outcome, actions: u32) {
+    pub(super) fn record_answer(&mut self, number: u64, outcome: Option<&Outcome>, actions: u32) {
         let read = self.reads.extract_if(.., |read| read.0 == number).next();
         let mut is_stale = false;
-        if let (Some((_, key, expected)), Outcome::Values(answer)) = (read, outcome) {
+        if let (Some((_, key, expected)), Some(Outcome::Values(answer))) = (read, outcome) {
             is_stale = misses(&answer.siblings, &expected);
             self.stale_reads += u64::from(is_stale);
             if answer.siblings.values().count() > 1 {

@@ -4,10 +4,11 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::quorum::Fallback;
 use ringlab_core::store::model::version::{Dot, Siblings};
-use ringlab_core::store::protocol::layout::Step;
-use ringlab_core::store::protocol::message::{
-    AntiEntropyMessage, Command, Event, MembershipMessage, Message, Outcome, TombstoneGcMessage,
+use ringlab_core::store::protocol::contents::{
+    AntiEntropyMessage, MembershipMessage, Message, TombstoneGcMessage,
 };
+use ringlab_core::store::protocol::layout::Step;
+use ringlab_core::store::protocol::{Command, Event, Outcome};
 
 pub(super) fn command_label(command: &Command) -> String {
     match command {
@@ -36,25 +37,33 @@ pub(super) fn outcome_label(outcome: &Outcome) -> String {
             answered,
             replicas,
             fallbacks,
+            ..
         } => match responders(replicas, fallbacks) {
             empty if empty.is_empty() => format!("none of {needed} answered"),
             responders => format!("only {answered} of {needed} answered: {responders}"),
         },
-        Outcome::Refused(_) => "refused".to_owned(),
-        Outcome::NoAnswer => "no answer".to_owned(),
+        _ => "refused".to_owned(),
     }
 }
 
 /// Returns a message's label, or `None` for background traffic.
 pub(super) fn message_label(message: &Message) -> Option<String> {
     Some(match message {
-        Message::Gossip { .. } | Message::Settings(_) => return None,
+        Message::Gossip { .. }
+        | Message::Settings(_)
+        | Message::Checkpoint { .. }
+        | Message::CheckpointReply { .. }
+        | Message::MissedWrites { .. }
+        | Message::MissedWritesAck { .. }
+        | Message::LossLog { .. } => return None,
         Message::Read {
-            key, place: None, ..
+            key,
+            intended: None,
+            ..
         } => format!("read {}", key_label(key)),
         Message::Read {
             key,
-            place: Some(replica),
+            intended: Some(replica),
             ..
         } => {
             format!("read hint of {} for node {}", key_label(key), replica.0)
@@ -62,7 +71,7 @@ pub(super) fn message_label(message: &Message) -> Option<String> {
         Message::ReadReply { siblings, .. } => record_label(siblings),
         Message::Write {
             write,
-            place: replica,
+            intended: replica,
             ..
         } => {
             let value = write.value.as_ref().map_or_else(tombstone, value_label);
@@ -76,12 +85,12 @@ pub(super) fn message_label(message: &Message) -> Option<String> {
         }
         Message::Replicate {
             siblings,
-            place: None,
+            intended: None,
             ..
         } => format!("replicate {}", record_label(siblings)),
         Message::Replicate {
             siblings,
-            place: Some(replica),
+            intended: Some(replica),
             ..
         } => {
             format!(
@@ -90,19 +99,20 @@ pub(super) fn message_label(message: &Message) -> Option<String> {
                 replica.0
             )
         }
-        Message::Replicated { .. } | Message::HandedOver { .. } => stored(),
+        Message::Replicated { .. } | Message::HintStored { .. } => stored(),
         Message::Declined { .. } => "declined".to_owned(),
-        Message::OtherLife { .. } => "declined, node has restarted".to_owned(),
+        Message::WrongGeneration { .. } => "declined, node has restarted".to_owned(),
         Message::TooManySiblings { .. } => "too many siblings".to_owned(),
+        Message::SiblingsTooLarge { .. } => "siblings too large".to_owned(),
         Message::Repair { siblings, .. } => format!("repair with {}", record_label(siblings)),
-        Message::HandOver {
+        Message::Hint {
             siblings,
-            place: None,
+            intended: None,
             ..
         } => format!("deliver hint {}", record_label(siblings)),
-        Message::HandOver {
+        Message::Hint {
             siblings,
-            place: Some(replica),
+            intended: Some(replica),
             ..
         } => {
             format!(
@@ -113,14 +123,14 @@ pub(super) fn message_label(message: &Message) -> Option<String> {
         }
         Message::Membership(message) => membership_label(message),
         Message::AntiEntropy(message) => anti_entropy_label(message),
-        Message::Collection(message) => tombstone_gc_label(message),
+        Message::TombstoneGc(message) => tombstone_gc_label(message),
     })
 }
 
 /// Returns an event's label, or `None` if the arrows already convey it.
 pub(super) fn event_label(event: &Event) -> Option<String> {
     Some(match event {
-        Event::Named { dot, .. } => format!("assigns dot {}", dot_label(*dot)),
+        Event::DotAssigned { dot, .. } => format!("assigns dot {}", dot_label(*dot)),
         Event::Stored { .. } => "synced to disk".to_owned(),
         Event::QuorumReached { .. } => "quorum reached".to_owned(),
         Event::FallbacksAsked { fallbacks, .. } => {
@@ -132,44 +142,48 @@ pub(super) fn event_label(event: &Event) -> Option<String> {
                 labels.collect::<Vec<_>>().join(", ")
             )
         }
-        Event::HintKept { place: replica, .. } => format!("stores a hint for node {}", replica.0),
-        Event::HintGone { place: replica, .. } => {
+        Event::HintStored {
+            intended: replica, ..
+        } => format!("stores a hint for node {}", replica.0),
+        Event::HintRemoved {
+            intended: replica, ..
+        } => {
             format!("deletes its hint for node {}", replica.0)
         }
         Event::ChangeBegan { version, .. } => format!("plans layout {version} and leads"),
         Event::ChangeEnded { version } => format!("change to layout {version} complete"),
         Event::Released { load, .. } if load.keys > 0 => format!("deletes {}", keys(load.keys)),
         Event::ExchangeBegan { with, .. } => format!("starts an exchange with node {}", with.0),
-        Event::ExchangeEnded { tally, .. } => {
+        Event::ExchangeEnded { stats, .. } => {
             format!(
                 "done, {} received and {} sent",
-                records(tally.received),
-                tally.sent
+                records(stats.received),
+                stats.sent
             )
         }
-        Event::CollectionBegan { .. } => "tombstone GC round".to_owned(),
-        Event::TombstonesForgotten { .. } => "purges the tombstone".to_owned(),
+        Event::TombstoneCheckBegan { .. } => "tombstone GC round".to_owned(),
+        Event::TombstonesPurged { .. } => "purges the tombstone".to_owned(),
         _ => return None,
     })
 }
 
 fn membership_label(message: &MembershipMessage) -> String {
     match message {
-        MembershipMessage::Wanted(_) => "change request".to_owned(),
-        MembershipMessage::WithdrawWanted(_) => "abort request".to_owned(),
-        MembershipMessage::Withdraw(change, _) => {
+        MembershipMessage::ChangeRequest(_) => "change request".to_owned(),
+        MembershipMessage::AbortRequest(_) => "abort request".to_owned(),
+        MembershipMessage::Abort(change, _) => {
             format!("abort layout {}", change.version)
         }
-        MembershipMessage::Lead(change, _) => {
+        MembershipMessage::Takeover(change, _) => {
             format!("take over the change to layout {}", change.version)
         }
-        MembershipMessage::Follows { .. } => "leader accepted".to_owned(),
-        MembershipMessage::InForce { version, .. } => format!("layout {version} is current"),
+        MembershipMessage::TakeoverAck { .. } => "leader accepted".to_owned(),
+        MembershipMessage::Layout { version, .. } => format!("layout {version} is current"),
         MembershipMessage::Refused(_) => "refused".to_owned(),
         MembershipMessage::Announce(change) => {
             format!("announce layout {}", change.version)
         }
-        MembershipMessage::Take(stage) => match stage.step {
+        MembershipMessage::Advance(stage) => match stage.step {
             Step::Announced => "announce",
             Step::Withdrawn => "abort",
             Step::Committed => "commit",
@@ -177,15 +191,15 @@ fn membership_label(message: &MembershipMessage) -> String {
             Step::Released => "release unowned ranges",
         }
         .to_owned(),
-        MembershipMessage::TakenUp(_) => step_ack_label(Step::Announced),
-        MembershipMessage::Taken(stage) => step_ack_label(stage.step),
+        MembershipMessage::AnnounceAck(_) => step_ack_label(Step::Announced),
+        MembershipMessage::AdvanceAck(stage) => step_ack_label(stage.step),
         MembershipMessage::Stream { .. } => "start transfer".to_owned(),
         MembershipMessage::Streaming { .. } => "transfer started".to_owned(),
         MembershipMessage::Streamed { .. } => "transfer complete".to_owned(),
         MembershipMessage::Batch(batch) => format!("batch of {}", keys(batch.load.keys)),
         MembershipMessage::BatchStored { .. } => stored(),
-        MembershipMessage::Inquire { .. } => "poll stage".to_owned(),
-        MembershipMessage::Known { .. } => "current stage".to_owned(),
+        MembershipMessage::Poll { .. } => "poll stage".to_owned(),
+        MembershipMessage::PollReply { .. } => "current stage".to_owned(),
     }
 }
 
@@ -211,29 +225,33 @@ fn anti_entropy_label(message: &AntiEntropyMessage) -> String {
         AntiEntropyMessage::Keys { keys: entries, .. } => {
             format!("digests of {}", keys(entries.len() as u64))
         }
-        AntiEntropyMessage::Cells { difference, .. } => format!(
+        AntiEntropyMessage::Records { difference, .. } => format!(
             "send {}, request {}",
             records(difference.cells.len() as u64),
             difference.lacking.len()
         ),
-        AntiEntropyMessage::Push { cells: entries, .. } => {
+        AntiEntropyMessage::Push {
+            records: entries, ..
+        } => {
             format!("push {}", records(entries.len() as u64))
         }
         AntiEntropyMessage::Pushed { .. } => stored(),
-        AntiEntropyMessage::Fetch { .. } => "refill request".to_owned(),
-        AntiEntropyMessage::Fetched { cells: entries, .. } => records(entries.len() as u64),
+        AntiEntropyMessage::Fetch { .. } | AntiEntropyMessage::FetchIfDifferent { .. } => {
+            "refill request".to_owned()
+        }
+        AntiEntropyMessage::Fetched {
+            records: entries, ..
+        } => records(entries.len() as u64),
         AntiEntropyMessage::Refused { .. } => "refused".to_owned(),
     }
 }
 
 fn tombstone_gc_label(message: &TombstoneGcMessage) -> String {
     match message {
-        TombstoneGcMessage::Ask { .. } => "safe to purge?".to_owned(),
-        TombstoneGcMessage::NothingElse {
-            places: indices, ..
-        } if indices.is_empty() => "not safe".to_owned(),
-        TombstoneGcMessage::NothingElse { .. } => "safe".to_owned(),
-        TombstoneGcMessage::Forget { .. } => "purge".to_owned(),
+        TombstoneGcMessage::Check { .. } => "safe to purge?".to_owned(),
+        TombstoneGcMessage::Confirm { indices, .. } if indices.is_empty() => "not safe".to_owned(),
+        TombstoneGcMessage::Confirm { .. } => "safe".to_owned(),
+        TombstoneGcMessage::Purge { .. } => "purge".to_owned(),
     }
 }
 

@@ -1,17 +1,17 @@
-//! Client traffic, sent either through the client library or directly to a coordinator.
+//! Client traffic, sent either through a [`Session`] or directly to a coordinator.
 
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::client::{Client, ClientEffect, ClientRequest, DEFAULT_TIMEOUT};
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::layout::Stage;
-use ringlab_core::store::protocol::{Command, Event, Options, RequestKind, message};
+use ringlab_core::store::protocol::{Command, Event, RequestKind};
 use ringlab_core::store::{Input, Outcome, Request, RequestId};
 
 use super::{Cluster, CompletedRequest, Node, Observed, ScheduledEvent, Tapped};
 use crate::world::network::Endpoint;
+use crate::world::session::{Action, DEFAULT_TIMEOUT, Session};
 
 /// The client timeout as a multiple of the coordinator's deadline, to allow for the round trip.
 const TIMEOUT_FACTOR: u32 = 2;
@@ -22,37 +22,24 @@ pub const USERS: usize = 2;
 impl Cluster {
     /// Submits a request through a user's client. `user` must be below [`USERS`] and `number` must
     /// be unique. The outcome appears in [`take_replies`](Self::take_replies).
-    pub fn submit(&mut self, user: usize, number: u64, request: ClientRequest) {
-        let mut effects = Vec::new();
+    pub fn submit(&mut self, user: usize, number: u64, request: Request) {
         let timeout = self.client_timeout();
         let client = &mut self.clients[user];
         client.set_timeout(timeout);
-        client.submit(&mut self.rng, number, request, &mut effects);
-        self.apply_client_effects(effects);
+        let action = client.submit(&mut self.rng, number, request);
+        self.apply_client_action(action);
     }
 
     /// Returns a user's client, which holds that user's causal contexts.
-    pub const fn client(&mut self, user: usize) -> &mut Client {
+    pub const fn client(&mut self, user: usize) -> &mut Session {
         &mut self.clients.as_mut_slice()[user]
     }
 
     /// Sends a request directly to a coordinator, without retries or a timeout. The reply, if any,
-    /// is observed as [`Observation::Told`](super::Observation::Told). `id` must not reuse a number passed to
+    /// is observed as [`Observed::Received`]. `id` must not reuse a number passed to
     /// [`submit`](Self::submit).
     pub fn request(&mut self, coordinator: NodeId, id: RequestId, command: Command) {
-        self.request_with(Options::default(), coordinator, id, command);
-    }
-
-    /// Sends a direct [`request`](Self::request) with per-request overrides of the settings.
-    pub fn request_with(
-        &mut self,
-        options: Options,
-        coordinator: NodeId,
-        id: RequestId,
-        command: Command,
-    ) {
-        self.direct.insert(id);
-        self.send_request(options, coordinator, id, command);
+        self.send_direct(coordinator, id, command.into());
     }
 
     /// Sends a direct [`request`](Self::request) with any options.
@@ -123,7 +110,7 @@ impl Cluster {
         if self.direct.remove(&id) {
             self.tap(|| Tapped::Completed(id, outcome));
         } else {
-            self.notify_client(id, outcome.into());
+            self.notify_client(id, Some(outcome));
         }
     }
 
@@ -141,70 +128,53 @@ impl Cluster {
     }
 
     /// Passes a reply or a timeout to the client that waits for it.
-    pub(super) fn notify_client(&mut self, id: RequestId, outcome: message::Outcome) {
-        let mut effects = Vec::new();
-        let is_waiting = |client: &&mut Client| client.is_pending(id.number);
-        if let Some(client) = self.clients.iter_mut().find(is_waiting) {
-            client.handle_reply(&mut self.rng, id, outcome, &mut effects);
-        }
-        self.apply_client_effects(effects);
+    pub(super) fn notify_client(&mut self, id: RequestId, outcome: Option<Outcome>) {
+        let client = self.clients.iter_mut().find(|it| it.is_pending(id.number));
+        let action = client.and_then(|it| it.handle_reply(&mut self.rng, id, outcome));
+        self.apply_client_action(action);
     }
 
     pub(super) fn retry_request(&mut self, number: u64) {
-        let mut effects = Vec::new();
-        let is_waiting = |client: &&mut Client| client.is_pending(number);
-        if let Some(client) = self.clients.iter_mut().find(is_waiting) {
-            client.handle_backoff_elapsed(&mut self.rng, number, &mut effects);
-        }
-        self.apply_client_effects(effects);
+        let client = self.clients.iter_mut().find(|it| it.is_pending(number));
+        let action = client.and_then(|it| it.retry(&mut self.rng, number));
+        self.apply_client_action(action);
     }
 
-    fn apply_client_effects(&mut self, effects: Vec<ClientEffect>) {
-        for effect in effects {
-            match effect {
-                ClientEffect::Request {
-                    to,
-                    id,
-                    command,
-                    options,
-                    patience: timeout,
-                } => {
-                    self.send_request(options, to, id, command);
-                    let expiry = ScheduledEvent::ClientTimeout(id);
-                    self.schedule.push(self.now + timeout, expiry);
-                }
-                ClientEffect::Wait { number, span } => {
-                    self.schedule
-                        .push(self.now + span, ScheduledEvent::ClientRetry(number));
-                }
-                ClientEffect::Answer { number, outcome } => {
-                    self.tap(|| Tapped::Answered(number, outcome.clone()));
-                    self.replies.push(CompletedRequest {
-                        at: self.now,
-                        number,
-                        outcome,
-                    });
-                }
+    fn apply_client_action(&mut self, action: Option<Action>) {
+        match action {
+            Some(Action::Send {
+                to,
+                id,
+                request,
+                timeout,
+            }) => {
+                self.send_request(to, id, request);
+                let expiry = ScheduledEvent::ClientTimeout(id);
+                self.schedule.push(self.now + timeout, expiry);
             }
+            Some(Action::Wait { number, delay }) => {
+                let retry = ScheduledEvent::ClientRetry(number);
+                self.schedule.push(self.now + delay, retry);
+            }
+            Some(Action::Finish { number, outcome }) => {
+                self.tap(|| Tapped::Answered(number, outcome.clone()));
+                let at = self.now;
+                self.replies.push(CompletedRequest {
+                    at,
+                    number,
+                    outcome,
+                });
+            }
+            None => {}
         }
     }
 
-    fn send_request(
-        &mut self,
-        options: Options,
-        coordinator: NodeId,
-        id: RequestId,
-        command: Command,
-    ) {
-        let options = match &self.interceptor {
-            Some(interceptor) => interceptor.on_request(&command, options),
-            None => options,
-        };
-        self.transmit_request(
-            coordinator,
-            id,
-            Request::from(command).with_options(options),
-        );
+    fn send_request(&mut self, coordinator: NodeId, id: RequestId, mut request: Request) {
+        if let Some(interceptor) = &self.interceptor {
+            let options = interceptor.on_request(request.command(), request.options());
+            request = request.with_options(options);
+        }
+        self.transmit_request(coordinator, id, request);
     }
 
     fn transmit_request(&mut self, coordinator: NodeId, id: RequestId, request: Request) {

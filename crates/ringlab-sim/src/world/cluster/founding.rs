@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::sorted::SortedMap;
-use ringlab_core::store::client::Client;
 use ringlab_core::store::node::held_ranges;
 use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::store::storage::{LsmSettings, RangeSet};
@@ -19,6 +18,7 @@ use crate::world::history::History;
 use crate::world::network::Network;
 use crate::world::random::SimRng;
 use crate::world::schedule::Schedule;
+use crate::world::session::Session;
 
 impl Cluster {
     /// Starts a cluster as the server does, on disks of `disk_bytes` each.
@@ -148,7 +148,7 @@ impl Cluster {
             paused: SortedMap::new(),
             disks_resume_at: Instant::ZERO,
             slow_disks: SortedMap::new(),
-            clients: vec![Client::default(); USERS],
+            clients: vec![Session::default(); USERS],
             direct: BTreeSet::new(),
             observations: None,
             tapped: None,

@@ -4,7 +4,7 @@ use std::fmt::Debug;
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::protocol::message::Message;
+use ringlab_core::store::protocol::contents::Message;
 use ringlab_core::store::protocol::{Command, Options};
 use ringlab_core::store::{Event, Outcome, RequestId};
 
@@ -16,8 +16,7 @@ use super::Cluster;
     expect(unreachable_pub, reason = "exported only for integration tests")
 )]
 pub trait Interceptor: Debug {
-    /// Drops, alters or adds to a message before it enters the network. The released [`Tampered`]
-    /// fixes the message type, so those that level 1 lacks are not intercepted.
+    /// Drops, alters or adds to a message before it enters the network.
     fn on_message(&self, cluster: &Cluster, from: NodeId, to: NodeId, message: Message)
     -> Tampered;
 

@@ -12,18 +12,14 @@ use crate::world::network::Endpoint;
 impl Cluster {
     pub(super) fn send(&mut self, from: NodeId, to: NodeId, message: PeerMessage) {
         self.record(|| Observed::Sent(from, to, message.clone()));
-        let intercepted = self.interceptor.clone().and_then(|interceptor| {
-            let released = message.clone().into_v1()?;
-            Some(interceptor.on_message(self, from, to, released))
-        });
-        let Some(Tampered {
+        let Some(interceptor) = &self.interceptor else {
+            return self.deliver(from, to, message);
+        };
+        let Tampered {
             delivered,
             forged,
             waste,
-        }) = intercepted
-        else {
-            return self.deliver(from, to, message);
-        };
+        } = interceptor.on_message(self, from, to, message.contents().clone());
         if let Some((copies, delay)) = waste {
             for _ in 0..copies {
                 let filler = ScheduledEvent::Stored(from, AppendId(u64::MAX));

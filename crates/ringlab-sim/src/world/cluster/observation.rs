@@ -22,7 +22,7 @@ pub(crate) struct NodeEvent {
 
 /// An entry in the ordered record of cluster activity that checkers consume.
 #[derive(Clone, Debug)]
-pub(crate) enum Observed {
+pub enum Observed {
     /// A node emitted an event.
     Event(NodeId, Event),
     /// A client sent a request to a coordinator.
@@ -53,9 +53,17 @@ pub(crate) enum Observed {
 
 impl Cluster {
     /// Starts recording observations for [`Cluster::take_observations`]. They include events, which
-    /// no longer go to [`Cluster::take_events`].
+    /// no longer go to the engine.
     pub fn record_observations(&mut self) {
         self.observations.get_or_insert_default();
+    }
+
+    /// Takes the observations recorded since the last call.
+    pub fn take_observations(&mut self) -> Vec<Observed> {
+        self.observations
+            .as_mut()
+            .map(std::mem::take)
+            .unwrap_or_default()
     }
 
     /// Moves the recorded observations into `buffer`, which must be empty, and returns whether

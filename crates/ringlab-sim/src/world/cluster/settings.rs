@@ -2,14 +2,17 @@
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::settings::{Setting, SettingError};
-use ringlab_core::store::protocol::message::{Input, Message, NodeState, SettingsMessage};
+use ringlab_core::store::protocol::NodeState;
+use ringlab_core::store::protocol::contents::{Message, SettingsMessage};
+use ringlab_core::store::{AdminCommand, Input, Parameter};
 
 use super::{Cluster, Node};
 
 impl Cluster {
     /// Asks `contact` to change settings, as an operator would.
     pub fn request_settings(&mut self, contact: NodeId, values: &[(Setting, u64)]) {
-        self.handle(contact, Input::Settings(values.into()).into());
+        let command = AdminCommand::Configure(Parameter::from_settings(values));
+        self.handle(contact, Input::Admin { id: None, command });
     }
 
     /// Delivers a new settings epoch directly to `recipients`. Other nodes learn of it only through
@@ -34,8 +37,9 @@ impl Cluster {
         let author = (latest.id(), self.now.0);
         let adopted = latest.versioned_settings().next(author, values)?;
         for &from in recipients {
-            let message = Message::Settings(SettingsMessage::Adopt(Box::new(adopted)));
-            self.handle(from, Input::Message { from, message }.into());
+            let message =
+                Message::Settings(SettingsMessage::Update(Box::new(adopted.into()))).into();
+            self.handle(from, Input::Message { from, message });
         }
         Ok(())
     }

@@ -11,8 +11,8 @@ use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::ClusterId;
 use ringlab_core::store::node::{NodeResources, StartError, StartOptions};
+use ringlab_core::store::protocol::Random;
 use ringlab_core::store::protocol::layout::Layout;
-use ringlab_core::store::protocol::message::Random;
 use ringlab_core::store::{Input, Level, Parameter};
 use ringlab_core::time::Instant;
 

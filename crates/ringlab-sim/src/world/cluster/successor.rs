@@ -5,10 +5,10 @@
 //! rule that out.
 
 use ringlab_core::store::Parameter;
-use ringlab_core::store::client::Client;
 use ringlab_core::time::Instant;
 
 use super::{Cluster, InitialState};
+use crate::world::session::Session;
 
 impl Cluster {
     /// Starts a cluster at the current time. `seed` must differ from those of all its predecessors.
@@ -22,14 +22,14 @@ impl Cluster {
     }
 
     /// Returns the clients, indexed by user.
-    pub(crate) const fn clients_mut(&mut self) -> &mut Vec<Client> {
+    pub(crate) const fn clients_mut(&mut self) -> &mut Vec<Session> {
         &mut self.clients
     }
 
     /// Stops the cluster and returns its clients, once their requests have timed out.
-    pub(crate) fn into_clients(mut self) -> Vec<Client> {
+    pub(crate) fn into_clients(mut self) -> Vec<Session> {
         self.remove_hosts(|_| true);
-        let is_busy = |client: &Client| client.in_flight() > 0;
+        let is_busy = |client: &Session| client.in_flight() > 0;
         while self.clients.iter().any(is_busy) && self.step(Instant(u64::MAX)) {}
         self.clients
     }

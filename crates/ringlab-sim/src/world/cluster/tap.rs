@@ -4,7 +4,7 @@
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::protocol::contents::Message;
-use ringlab_core::store::protocol::{Record, RequestKind, message};
+use ringlab_core::store::protocol::{Record, RequestKind};
 use ringlab_core::store::{Event, Outcome, RequestId};
 use ringlab_core::time::Instant;
 
@@ -17,8 +17,8 @@ pub(crate) enum Tapped {
     Sent(Packet),
     /// The reply to a direct request reached its client.
     Completed(RequestId, Outcome),
-    /// A user's client has finished the request with this number.
-    Answered(u64, message::Outcome),
+    /// A user's client has finished the request with this number. `None` is a timeout.
+    Answered(u64, Option<Outcome>),
     /// The packet that follows had been held for this request.
     Released(RequestId),
     Appended(NodeId, Record),

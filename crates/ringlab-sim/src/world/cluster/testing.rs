@@ -4,13 +4,13 @@ use std::rc::Rc;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::Input;
-use ringlab_core::store::client::Client;
-use ringlab_core::store::protocol::message::TimerId;
+use ringlab_core::store::protocol::contents::TimerId;
 use ringlab_core::store::storage::LsmSettings;
 use ringlab_core::time::Instant;
 
 pub use super::interceptor::Interceptor;
 use super::{Cluster, InitialState, ScheduledEvent, WorldOptions};
+use crate::world::session::Session;
 
 #[doc(hidden)]
 impl Cluster {
@@ -29,7 +29,7 @@ impl Cluster {
     ) -> Self {
         Self {
             keeps_removed_nodes: true,
-            clients: vec![Client::default(); users],
+            clients: vec![Session::default(); users],
             ..Self::build(origin, world, Instant::ZERO, seed, store, 1)
         }
     }
@@ -52,10 +52,10 @@ impl Cluster {
         })
     }
 
-    /// Iterates over a node's pending timers, except those that level 1 lacks.
+    /// Iterates over a node's pending timers.
     pub fn pending_timers(&self, node: NodeId) -> impl Iterator<Item = TimerId> {
         let timers = self.timers.for_node(node).into_iter();
-        timers.filter_map(|(id, _)| id.into_v1())
+        timers.map(|(timer, _)| timer.id())
     }
 
     /// Drops a timer without notifying its node.

@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use ringlab_core::ring::{NodeId, NodeSpec};
-use ringlab_core::store::Level;
 use ringlab_core::store::model::settings::{AntiEntropy, Setting};
 use ringlab_core::store::node::{Identity, StartError, StartOptions};
+use ringlab_core::store::protocol::contents::TimerId;
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::protocol::message::TimerId;
 use ringlab_sim::world::disk::{MILLION, SimulatedDisk};
 use ringlab_sim::world::network::NetworkFault;
 
@@ -98,9 +97,9 @@ impl TestCluster {
     /// Restarts a crashed node with the same entropy every time.
     pub(crate) fn restart_without_entropy(&mut self, node: NodeId) {
         let identity = Identity::read(&*self.disk(node)).unwrap().unwrap();
-        let mut options = StartOptions::new(node, identity.cluster.unwrap(), Duration::ZERO, 0);
-        // At later levels, its peers would notice an older copy.
-        options.level = Level::V1;
+        let options = StartOptions::new(node, identity.cluster.unwrap(), Duration::ZERO, 0);
+        // Its peers would otherwise notice an older copy.
+        self.filter.drop_checkpoints.set(true);
         self.drive(|cluster| cluster.recover_with(&options))
             .unwrap();
     }

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use ringlab_core::ring::NodeId;
 use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::contents::{AntiEntropyMessage, MembershipMessage, Message};
 use ringlab_core::store::protocol::layout::{Change, Stage, Step};
-use ringlab_core::store::protocol::message::{AntiEntropyMessage, MembershipMessage, Message};
 use ringlab_core::store::storage::RangeSet;
 pub(crate) use ringlab_sim::campaign::injected_bug::InjectedBug;
 use ringlab_sim::world::cluster::{Cluster, Node, Tampered};
@@ -131,24 +131,24 @@ impl Bug {
             }
             (Self::NoBarrier, MembershipMessage::Announce(change)) => {
                 let (version, step) = (change.version, Step::Announced);
-                let taken = MembershipMessage::Taken(Stage { version, step });
+                let taken = MembershipMessage::AdvanceAck(Stage { version, step });
                 forge(to, from, Message::Membership(taken));
             }
-            (Self::NoRetirement, MembershipMessage::Take(stage))
+            (Self::NoRetirement, MembershipMessage::Advance(stage))
                 if stage.step == Step::Committed =>
             {
                 let version = stage.version;
                 for step in [Step::Retired, Step::Released] {
-                    let take = MembershipMessage::Take(Stage { version, step });
+                    let take = MembershipMessage::Advance(Stage { version, step });
                     forge(from, to, Message::Membership(take));
                 }
             }
-            (Self::UndoneEarly, MembershipMessage::Withdraw(change, _)) => {
+            (Self::UndoneEarly, MembershipMessage::Abort(change, _)) => {
                 let (version, step) = (change.version, Step::Released);
-                let take = MembershipMessage::Take(Stage { version, step });
+                let take = MembershipMessage::Advance(Stage { version, step });
                 forge(from, to, Message::Membership(take));
             }
-            (Self::FenceIsOpen, MembershipMessage::InForce { .. }) => return None,
+            (Self::FenceIsOpen, MembershipMessage::Layout { .. }) => return None,
             _ => {}
         }
         Some(Message::Membership(self.tamper_plan(message)))
@@ -181,8 +181,8 @@ impl Bug {
                 let nodes = Vec::new();
                 AntiEntropyMessage::Differing { number, nodes }
             }
-            (Self::PushNotStored, AntiEntropyMessage::Push { question, .. }) => {
-                let number = question.number;
+            (Self::PushNotStored, AntiEntropyMessage::Push { header, .. }) => {
+                let number = header.number;
                 forge(Message::AntiEntropy(AntiEntropyMessage::Pushed { number }));
                 return None;
             }

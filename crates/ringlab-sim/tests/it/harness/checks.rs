@@ -11,18 +11,15 @@ use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::{Setting, Settings};
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::node::held_ranges;
+use ringlab_core::store::protocol::contents::Message;
 use ringlab_core::store::protocol::layout::{Layout, Placement, Stage, Step};
-use ringlab_core::store::protocol::message::{
-    Command, Event, Message, NodeState, Outcome, RequestId,
-};
+use ringlab_core::store::protocol::{Command, Event, NodeState, Outcome, RequestId};
 pub(crate) use ringlab_sim::campaign::checker::Check as Invariant;
-use ringlab_sim::campaign::checker::{
-    self, CheckContext, Checker, Violations, ownership_violation,
-};
+use ringlab_sim::campaign::checker::{self, CheckContext, Clocks, Violations, ownership_violation};
 use ringlab_sim::campaign::oracle::{Flaw, KeyHistory, Oracle, Writes};
 use ringlab_sim::campaign::settings_bounds::SettingsBounds;
 use ringlab_sim::campaign::workload::Users;
-use ringlab_sim::world::cluster::{Cluster, Node, Observation};
+use ringlab_sim::world::cluster::{Cluster, Node, Observed};
 
 /// The default number of steps between scans of all keys. Progress in a membership change also
 /// triggers a scan.
@@ -65,7 +62,7 @@ pub(crate) struct Checks {
     pub(crate) excluded: BTreeSet<NodeId>,
     /// The number of steps between scans of all keys.
     pub(crate) scan_interval: u64,
-    checkers: Vec<Box<dyn Checker>>,
+    checkers: Vec<Box<dyn checker::Invariant>>,
     oracle: Oracle,
     bounds: SettingsBounds,
     /// None: the checkers that need the campaign's users run only at the end of a campaign.
@@ -97,7 +94,7 @@ impl Checks {
             lost: BTreeSet::new(),
             excluded: BTreeSet::new(),
             scan_interval: SCAN_INTERVAL,
-            checkers: checker::all(),
+            checkers: checker::invariants(Clocks::Inexact),
             oracle,
             bounds: SettingsBounds::new(&settings),
             users: Users::new(0, 0, 0),
@@ -120,12 +117,13 @@ impl Checks {
     /// Checks an observation. `client_of` returns the client that made a request.
     pub(super) fn observe(
         &mut self,
-        observation: &Observation,
+        observation: &Observed,
         cluster: &Cluster,
         client_of: impl Fn(RequestId) -> usize,
     ) {
         match observation {
-            Observation::Asked(_, id, command) => {
+            Observed::Requested(_, id, request) => {
+                let command = request.command();
                 let (client, key) = (client_of(*id), command.key());
                 let read = self.contexts.entry((client, key.clone())).or_default();
                 // A put replaces no siblings that only its own read has found.
@@ -139,22 +137,22 @@ impl Checks {
                     read,
                 );
             }
-            Observation::Told(id, outcome) => self.update_context(*id, outcome),
-            Observation::Replied(node, id, outcome) => self.check_reply(*node, *id, outcome),
-            Observation::Sent(from, _, message) => self.check_stage(*from, message),
-            Observation::Wished(_) => self.layout_changes = true,
-            Observation::Event(_, Event::StepTaken { .. } | Event::BatchConfirmed { .. }) => {
+            Observed::Received(id, outcome) => self.update_context(*id, outcome),
+            Observed::Replied(node, id, outcome) => self.check_reply(*node, *id, outcome),
+            Observed::Sent(from, _, message) => self.check_stage(*from, message.contents()),
+            Observed::ChangeRequested(_) => self.layout_changes = true,
+            Observed::Event(_, Event::StepTaken { .. } | Event::BatchConfirmed { .. }) => {
                 self.scan_due = true;
             }
-            Observation::Event(node, Event::Released { version, .. }) => {
+            Observed::Event(node, Event::Released { version, .. }) => {
                 self.scan_due = true;
                 self.deleted_last(*node, *version, cluster);
             }
             _ => {}
         }
-        let is_drop = matches!(observation, Observation::Event(_, Event::Dropped { .. }));
+        let is_drop = matches!(observation, Observed::Event(_, Event::Dropped { .. }));
         if (self.bounds.may_drop_writes() || !is_drop)
-            && let Err(detail) = self.oracle.observe(observation)
+            && let Err(detail) = self.oracle.record(observation)
         {
             self.violate(Invariant::DotsAreUnique, detail);
         }
@@ -170,7 +168,7 @@ impl Checks {
         };
         let mut found = Violations::default();
         for checker in &mut self.checkers {
-            checker.saw(observation, &context, &mut found);
+            checker.observe(observation, &context, &mut found);
         }
         for violation in found.violations() {
             // A leader that was declared lost may still commit a change that the others abort.
@@ -261,7 +259,7 @@ impl Checks {
         })
     }
 
-    /// Mirrors what the client library remembers of a reply.
+    /// Mirrors what a session remembers of a reply.
     fn update_context(&mut self, id: RequestId, outcome: &Outcome) {
         let request = self.oracle.request(id).unwrap();
         let read = match outcome {

@@ -3,9 +3,8 @@
 use std::cell::{Cell, RefCell};
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::protocol::message::{
-    AntiEntropyMessage, Command, Message, Options, Random,
-};
+use ringlab_core::store::protocol::contents::{AntiEntropyMessage, Message};
+use ringlab_core::store::protocol::{Command, Options, Random};
 use ringlab_sim::world::cluster::testing::Interceptor;
 use ringlab_sim::world::cluster::{Cluster, Tampered};
 use ringlab_sim::world::random::SimRng;
@@ -17,6 +16,8 @@ pub(crate) struct Filter {
     pub(crate) drop_hints: Cell<bool>,
     /// Drops the repairs that a coordinator sends after answering a read.
     pub(crate) drop_read_repairs: Cell<bool>,
+    /// Drops the checkpoints by which peers notice a node that starts from an older copy of its disk.
+    pub(crate) drop_checkpoints: Cell<bool>,
     /// If set, drops the requests with which any other node starts an anti-entropy exchange.
     pub(crate) only_initiator: Cell<Option<NodeId>>,
     /// Options for puts and deletes. Reads keep the defaults.
@@ -32,6 +33,7 @@ impl Filter {
         Self {
             drop_hints: Cell::default(),
             drop_read_repairs: Cell::default(),
+            drop_checkpoints: Cell::default(),
             only_initiator: Cell::default(),
             write_options: Cell::default(),
             loss: Cell::new(setup.loss),
@@ -51,7 +53,8 @@ impl Interceptor for Filter {
     ) -> Tampered {
         assert_ne!(from, to, "a node must handle its own messages locally");
         let is_dropped = match message {
-            Message::HandOver { .. } => self.drop_hints.get(),
+            Message::Hint { .. } => self.drop_hints.get(),
+            Message::Checkpoint { .. } => self.drop_checkpoints.get(),
             Message::Repair { .. } => self.drop_read_repairs.get(),
             Message::AntiEntropy(AntiEntropyMessage::Digests { .. })
                 if self.only_initiator.get().is_some_and(|node| node != from) =>

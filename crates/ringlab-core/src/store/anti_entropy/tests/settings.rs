@@ -27,8 +27,8 @@ fn rejects_mismatched_bucket_counts() {
 fn catches_ignored_bucket_count_mismatch() {
     let mut pair = NodePair::new(storages(&one_sided_keys(3, 0)), [64, 128]);
     pair.tamper = |mut message| {
-        if let AntiEntropyMessage::Digests { question, .. } = &mut message {
-            question.scope.buckets = crate::store::model::settings::BucketCount::new(128).unwrap();
+        if let AntiEntropyMessage::Digests { header, .. } = &mut message {
+            header.scope.buckets = crate::store::model::settings::BucketCount::new(128).unwrap();
         }
         Some(message)
     };
@@ -64,7 +64,7 @@ fn reconfiguring_ends_stalled_exchange() {
     ] {
         let mut pair = NodePair::new(storages(&one_sided_keys(3, 0)), [64; 2]);
         pair.tamper =
-            |message| (!matches!(message, AntiEntropyMessage::Cells { .. })).then_some(message);
+            |message| (!matches!(message, AntiEntropyMessage::Records { .. })).then_some(message);
         pair.handle(0, START_EXCHANGE);
         assert_eq!(ended(&pair), None);
         pair.tamper = |message| panic!("{message:?}");

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::store::model::level::Level;
-use crate::store::model::settings::{Setting, SettingsChange, TABLE, Unit};
+use crate::store::model::settings::{Setting, TABLE, Unit};
 
 use super::error::excerpt;
 use super::table::{COUNT, DEFINITIONS};
@@ -105,17 +105,13 @@ impl Parameter {
         Self(setting as u32)
     }
 
-    pub(crate) fn from_settings(values: &[(Setting, u64)]) -> ConfigChange {
+    /// Returns the same change in terms of parameters.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn from_settings(values: &[(Setting, u64)]) -> ConfigChange {
         values
             .iter()
             .map(|&(setting, value)| (Self::of(setting), value))
-            .collect()
-    }
-
-    pub(crate) fn to_settings(values: &[(Self, u64)]) -> Option<SettingsChange> {
-        values
-            .iter()
-            .map(|&(parameter, value)| Some((parameter.setting()?, value)))
             .collect()
     }
 

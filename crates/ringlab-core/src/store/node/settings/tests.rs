@@ -10,11 +10,12 @@ use crate::ring::{NodeSpec, Ring, Weight};
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::settings::{Merge, Setting};
 use crate::store::model::version::{ClusterId, Siblings, VersionVector};
+use crate::store::node::testing::admin;
 use crate::store::node::{NodeResources, OpenError, StartError, StartOptions, testing};
 use crate::store::protocol::layout::{ChangeError, Layout, MembershipChange, Stage, Step};
-use crate::store::protocol::message::{
-    Effect, Event, HintId, Input, MembershipMessage, Message, NewVersion, RequestId,
-    SettingsMessage, TimerId,
+use crate::store::protocol::{
+    AdminCommand, Effect, Event, HintId, Input, MembershipMessage, Message, NewVersion,
+    PeerMessage, RequestId, SettingsMessage, Timer, TimerId,
 };
 use crate::store::storage::disk::MemoryDisk;
 use crate::time::Instant;
@@ -42,7 +43,10 @@ fn handle(node: &mut Node, input: Input) -> Vec<Effect> {
 }
 
 fn configure(node: &mut Node, values: &[(Setting, u64)]) -> Vec<Effect> {
-    let mut effects = handle(node, Input::Settings(values.into()));
+    let mut effects = handle(
+        node,
+        admin(AdminCommand::Configure(Parameter::from_settings(values))),
+    );
     effects.extend(handle(node, Input::Sync));
     effects
 }
@@ -65,10 +69,16 @@ fn write(node: &mut Node, numbers: std::ops::Range<u64>) {
                 clock_pairs: 50,
                 siblings_max: 100,
             }),
-            place: None,
-            life: 0,
+            intended: None,
+            generation: 0,
         };
-        handle(node, Input::Message { from: ID, message });
+        handle(
+            node,
+            Input::Message {
+                from: ID,
+                message: message.into(),
+            },
+        );
         handle(node, Input::Sync);
     }
 }
@@ -76,13 +86,13 @@ fn write(node: &mut Node, numbers: std::ops::Range<u64>) {
 /// Runs the storage engine's deferred work to completion.
 fn run_deferred_work(node: &mut Node) {
     while node.storage().engine().has_pending_work() {
-        handle(node, Input::Timer(TimerId::Disk));
+        handle(node, Input::Timer(Timer(TimerId::Disk)));
     }
 }
 
 /// Returns whether `effects` schedule deferred storage work before the next tick, which is in a second.
 fn schedules_work(effects: &[Effect]) -> bool {
-    let is_disk = |effect: &Effect| matches!(effect, Effect::SetTimer { id: TimerId::Disk, at } if at.0 < 1_000_000);
+    let is_disk = |effect: &Effect| matches!(effect, Effect::SetTimer { id: Timer(TimerId::Disk), at } if at.0 < 1_000_000);
     effects.iter().any(is_disk)
 }
 
@@ -111,7 +121,7 @@ fn reopen(node: &mut Node) -> Node {
 fn shrinking_memtable_triggers_flush() {
     let mut node = single_node();
     write(&mut node, 0..KEYS);
-    handle(&mut node, Input::Timer(TimerId::Disk));
+    handle(&mut node, Input::Timer(Timer(TimerId::Disk)));
     assert_eq!(node.storage().engine().tables(), 0);
     let effects = configure(&mut node, &[(Setting::MemtableBytes, 2 << 10)]);
     assert!(
@@ -129,7 +139,7 @@ fn compacts_small_tables_when_idle() {
     let mut node = single_node();
     configure(&mut node, &[(Setting::MemtableBytes, 2 << 10)]);
     write(&mut node, 0..KEYS);
-    while schedules_work(&handle(&mut node, Input::Timer(TimerId::Disk))) {}
+    while schedules_work(&handle(&mut node, Input::Timer(Timer(TimerId::Disk)))) {}
     let tables = node.storage().engine().tables();
     assert!(tables < 4, "{tables} tables");
     assert_has_keys(&node, KEYS);
@@ -205,14 +215,14 @@ fn shorter_intervals_reschedule_timers() {
     let effects = configure(&mut node, &change);
     let due = effects.iter().find_map(|effect| match effect {
         Effect::SetTimer {
-            id: TimerId::Collection,
+            id: Timer(TimerId::TombstoneGc),
             at,
         } => Some(*at),
         _ => None,
     });
     assert!(due.is_some_and(|at| at < Instant(grace * 1_000)), "{due:?}");
     let intended = NodeId(4);
-    let hint = Message::HandOver {
+    let hint = Message::Hint {
         hint: HintId(1),
         stage: Stage {
             version: 1,
@@ -220,14 +230,14 @@ fn shorter_intervals_reschedule_timers() {
         },
         key: key(1),
         siblings: Siblings::preloaded(Value::new(b"1").unwrap()),
-        place: Some(intended),
+        intended: Some(intended),
         age: Default::default(),
     };
     handle(
         &mut node,
         Input::Message {
             from: ID,
-            message: hint,
+            message: hint.into(),
         },
     );
     assert_eq!(node.hints(), 1);
@@ -236,7 +246,7 @@ fn shorter_intervals_reschedule_timers() {
             matches!(
                 effect,
                 Effect::SetTimer {
-                    id: TimerId::Hints,
+                    id: Timer(TimerId::Hints),
                     ..
                 }
             )
@@ -290,8 +300,14 @@ fn rejects_invalid_settings_from_peer() {
         },
         settings,
     };
-    let message = Message::Settings(SettingsMessage::Adopt(Box::new(adopted)));
-    let effects = handle(&mut node, Input::Message { from: ID, message });
+    let message = Message::Settings(SettingsMessage::Update(Box::new(adopted.into())));
+    let effects = handle(
+        &mut node,
+        Input::Message {
+            from: ID,
+            message: message.into(),
+        },
+    );
     let refused = effects.iter().find_map(|effect| match effect {
         Effect::Observe(Event::ChangeRefused { reason }) => Some(reason.to_string()),
         _ => None,
@@ -314,14 +330,15 @@ fn forwards_request_at_most_once() {
     let settings = Settings::DEFAULT;
     let layout = Layout::settled(4, ring, settings.quorum_config());
     let node: Node = testing::founder(NodeId(1), settings, layout);
-    let change = SettingsMessage::Wanted([(Setting::GossipInterval, 700)].into());
+    let change =
+        SettingsMessage::ChangeRequest(Parameter::from_settings(&[(Setting::GossipInterval, 700)]));
     let removal = MembershipChange {
         remove: vec![NodeId(2)],
         ..MembershipChange::default()
     };
     let requests = [
         Message::Settings(change),
-        Message::Membership(MembershipMessage::Wanted(removal.into())),
+        Message::Membership(MembershipMessage::ChangeRequest(removal.into())),
     ];
     for request in &requests {
         for from in [NodeId(0), NodeId(2)] {
@@ -333,13 +350,19 @@ fn forwards_request_at_most_once() {
 /// Asserts that a forwarded request is answered with the current layout and a refusal.
 fn assert_refused(node: &mut Node, from: NodeId, request: &Message) {
     let message = request.clone();
-    let effects = handle(node, Input::Message { from, message });
+    let effects = handle(
+        node,
+        Input::Message {
+            from,
+            message: message.into(),
+        },
+    );
     let sent: Vec<&MembershipMessage> = effects
         .iter()
         .filter_map(|effect| match effect {
             Effect::Send {
                 to,
-                message: Message::Membership(message),
+                message: PeerMessage(Message::Membership(message)),
             } if *to == from => Some(message),
             Effect::Send { .. } => panic!("{effect:?}"),
             _ => None,
@@ -347,7 +370,7 @@ fn assert_refused(node: &mut Node, from: NodeId, request: &Message) {
         .collect();
     let refusal = ChangeError::DecidedElsewhere;
     assert!(
-        matches!(&sent[..], [MembershipMessage::InForce { version: 4, .. }, MembershipMessage::Refused(reason)] if *reason == refusal),
+        matches!(&sent[..], [MembershipMessage::Layout { version: 4, .. }, MembershipMessage::Refused(reason)] if *reason == refusal),
         "{sent:?}"
     );
 }

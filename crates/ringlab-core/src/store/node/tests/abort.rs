@@ -26,7 +26,7 @@ fn aborted_change_reserves_node_ids() {
     let mut queue = MessageQueue::new();
     enqueue(
         0,
-        drive(&mut nodes[0], Input::Withdraw([].into())),
+        drive(&mut nodes[0], admin(AdminCommand::Abort([].into()))),
         &mut queue,
     );
     deliver_all(&mut nodes, queue, is_to_joiner);
@@ -61,7 +61,7 @@ fn joiner_of_abandoned_change_refuses_next_one() {
     };
     let sent = receive(0, lost);
     assert!(
-        matches!(sent[..], [(0, MembershipMessage::TakenUp(_))]),
+        matches!(sent[..], [(0, MembershipMessage::AnnounceAck(_))]),
         "{sent:?}"
     );
     let sent = receive(1, next);

@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::{from, handle, key, key_of, node, replicate};
 use crate::ring::NodeId;
 use crate::store::model::pair::Value;
-use crate::store::protocol::{Message, TimerId, message};
+use crate::store::protocol::{Message, TimerId};
 use crate::store::replica::journal::Journal;
 use crate::store::storage::disk::Disk;
 use crate::store::{Effect, Input, Node, Request, RequestId, Timer};
@@ -74,8 +74,8 @@ fn blocking_sync_also_completes_the_background_one() {
 /// Returns one of five nodes, whose witnesses have answered.
 fn member() -> Node {
     let mut node = node(0, 5);
-    handle(&mut node, message::Input::Start);
-    handle(&mut node, message::Input::Sync);
+    handle(&mut node, Input::Start);
+    handle(&mut node, Input::Sync);
     node
 }
 
@@ -99,7 +99,7 @@ fn effects_at(seconds: u64, node: &mut Node, input: Input) -> Vec<String> {
 }
 
 fn write_and_take_checkpoint(seconds: u64, node: &mut Node) {
-    let write = from(1, replicate(key_of(0, 5, true), 1)).into();
+    let write = from(1, replicate(key_of(0, 5, true), 1));
     for input in [write, Input::Timer(Timer(TimerId::Checkpoint))] {
         assert!(effects_at(seconds, node, input).is_empty());
     }
@@ -127,8 +127,8 @@ fn a_checkpoint_is_synced_in_the_background_after_its_records() {
 fn a_hint_is_acknowledged_only_once_the_journal_is_synced() {
     let node = &mut member();
     let mut hint = replicate(key_of(0, 5, false), 1);
-    if let message::Message::Replicate { place, .. } = &mut hint {
-        *place = Some(NodeId(2));
+    if let Message::Replicate { intended, .. } = &mut hint {
+        *intended = Some(NodeId(2));
     }
     for write in [hint, replicate(key_of(0, 5, true), 1)] {
         handle(node, from(1, write));

@@ -6,8 +6,8 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 use crate::keyspace::KeyspaceBuilder;
 use crate::store::model::version::Siblings;
+use crate::store::protocol::AntiEntropyMessage;
 use crate::store::protocol::layout::Lead;
-use crate::store::protocol::message::AntiEntropyMessage;
 use crate::store::storage::disk::MemoryDisk;
 
 pub(super) const VERSION: u64 = 2;
@@ -37,12 +37,15 @@ const fn at(step: Step) -> Stage {
 }
 
 fn ack(node: u32, stage: Stage) -> Input {
-    from(node, Message::Membership(MembershipMessage::Taken(stage)))
+    from(
+        node,
+        Message::Membership(MembershipMessage::AdvanceAck(stage)),
+    )
 }
 
 fn requested_steps(sent: &Sent) -> Vec<(u32, Step)> {
     let requested = sent.iter().filter_map(|(to, message)| match message {
-        MembershipMessage::Take(stage) => Some((*to, stage.step)),
+        MembershipMessage::Advance(stage) => Some((*to, stage.step)),
         _ => None,
     });
     requested.collect()
@@ -55,7 +58,7 @@ fn leader_at(step: Step, removed: u32) -> Node {
         remove: vec![NodeId(removed)],
         ..MembershipChange::default()
     });
-    drive(&mut leader, Input::Admin(request));
+    drive(&mut leader, admin(AdminCommand::Change(request)));
     for id in 0..3 {
         drive(&mut leader, ack(id, at(Step::Announced)));
     }
@@ -68,7 +71,7 @@ fn leader_at(step: Step, removed: u32) -> Node {
     }
     for reached in [Step::Committed, Step::Retired] {
         if reached <= step {
-            let take = Message::Membership(MembershipMessage::Take(at(reached)));
+            let take = Message::Membership(MembershipMessage::Advance(at(reached)));
             drive(&mut leader, from(0, take));
             for id in 0..3 {
                 drive(&mut leader, ack(id, at(reached)));
@@ -82,7 +85,7 @@ fn settled_layout(leader: &Node, led_by: Option<NodeId>) -> Input {
     let change = leader.layout().and_then(Layout::change);
     let placement = change.map(|change| change.after.clone()).unwrap();
     let version = VERSION;
-    let report = MembershipMessage::InForce {
+    let report = MembershipMessage::Layout {
         version,
         placement,
         led_by,
@@ -94,7 +97,7 @@ fn settled_layout(leader: &Node, led_by: Option<NodeId>) -> Input {
 fn leader_repeats_lost_step() {
     let mut leader = leader_at(Step::Announced, 2);
     drive(&mut leader, ack(1, at(Step::Committed)));
-    let take = Message::Membership(MembershipMessage::Take(at(Step::Committed)));
+    let take = Message::Membership(MembershipMessage::Advance(at(Step::Committed)));
     drive(&mut leader, from(0, take));
     // Advance to the next step, so that the leader waits for node 1 again.
     for id in [0, 2] {
@@ -133,7 +136,7 @@ fn source_repeats_announcement_to_target() {
     let (target, batch) = sent.into_iter().find(is_batch).unwrap();
     let mut target_node = node(target, 4);
     let sent = drive(&mut target_node, from(3, Message::Membership(batch)));
-    let [(3, MembershipMessage::Taken(known))] = sent[..] else {
+    let [(3, MembershipMessage::AdvanceAck(known))] = sent[..] else {
         panic!("expected a report of the current stage: {sent:?}");
     };
     assert!(known < at(Step::Announced));
@@ -155,7 +158,7 @@ fn stale_ack_is_answered_with_layout() {
     let is_layout = |sent: &Sent| {
         matches!(
             sent[..],
-            [(1, MembershipMessage::InForce { version: 1, .. })]
+            [(1, MembershipMessage::Layout { version: 1, .. })]
         )
     };
     assert!(is_layout(&sent), "{sent:?}");
@@ -170,7 +173,7 @@ fn stale_ack_is_answered_with_layout() {
 fn leader_of_settled_change_releases_last() {
     for led_by in [None, Some(NodeId(0))] {
         let mut leader = leader_at(Step::Committed, 0);
-        let take = Message::Membership(MembershipMessage::Take(at(Step::Retired)));
+        let take = Message::Membership(MembershipMessage::Advance(at(Step::Retired)));
         drive(&mut leader, from(0, take));
         let report = settled_layout(&leader, led_by);
         let sent = drive(&mut leader, report);
@@ -180,7 +183,7 @@ fn leader_of_settled_change_releases_last() {
         for id in 1..3 {
             drive(&mut leader, ack(id, at(Step::Released)));
         }
-        let take = Message::Membership(MembershipMessage::Take(at(Step::Released)));
+        let take = Message::Membership(MembershipMessage::Advance(at(Step::Released)));
         drive(&mut leader, from(0, take));
         assert_eq!(leader.layout().unwrap().stage(), at(Step::Released));
         assert_eq!(leader.state(), NodeState::Removed);
@@ -201,8 +204,7 @@ fn superseded_leader_sends_outcome_to_followers() {
     let announce = Message::Membership(MembershipMessage::Announce(Arc::new(next)));
     let sent = drive(&mut leader, from(1, announce));
     let is_layout = |(to, sent): &(u32, MembershipMessage)| {
-        *to == 2
-            && matches!(sent, MembershipMessage::InForce { version, .. } if *version == VERSION)
+        *to == 2 && matches!(sent, MembershipMessage::Layout { version, .. } if *version == VERSION)
     };
     assert!(sent.iter().any(is_layout), "{sent:?}");
 }
@@ -210,7 +212,7 @@ fn superseded_leader_sends_outcome_to_followers() {
 #[test]
 fn leader_stops_when_another_ended_change() {
     let mut leader = leader_at(Step::Committed, 2);
-    let take = Message::Membership(MembershipMessage::Take(at(Step::Retired)));
+    let take = Message::Membership(MembershipMessage::Advance(at(Step::Retired)));
     drive(&mut leader, from(0, take));
     let report = settled_layout(&leader, Some(NodeId(1)));
     let sent = drive(&mut leader, report);
@@ -222,13 +224,13 @@ fn leader_stops_when_another_ended_change() {
 #[test]
 fn takeover_completes_partly_released_change() {
     let mut leader = leader_at(Step::Retired, 2);
-    let take = Message::Membership(MembershipMessage::Take(at(Step::Retired)));
+    let take = Message::Membership(MembershipMessage::Advance(at(Step::Retired)));
     drive(&mut leader, from(0, take));
-    drive(&mut leader, Input::TakeOver([].into()));
+    drive(&mut leader, admin(AdminCommand::TakeOver([].into())));
     let change = leader.layout().and_then(Layout::change).cloned().unwrap();
     let follows = |node, step| {
         let (change, term, step) = (change.clone(), 1, Some(step));
-        let follows = MembershipMessage::Follows { change, term, step };
+        let follows = MembershipMessage::TakeoverAck { change, term, step };
         from(node, Message::Membership(follows))
     };
     drive(&mut leader, follows(0, Step::Retired));
@@ -278,14 +280,14 @@ fn source_sends_layout_to_stale_leader() {
         leader: NodeId(2),
         lost: [NodeId(0)].into(),
     };
-    let withdraw = MembershipMessage::Withdraw(change, lead);
+    let withdraw = MembershipMessage::Abort(change, lead);
     drive(&mut source, from(2, Message::Membership(withdraw)));
-    let take = MembershipMessage::Take(at(Step::Released));
+    let take = MembershipMessage::Advance(at(Step::Released));
     drive(&mut source, from(2, Message::Membership(take)));
     let stream = MembershipMessage::Stream { version: VERSION };
     let sent = drive(&mut source, from(0, Message::Membership(stream)));
     assert!(
-        matches!(sent[..], [(0, MembershipMessage::InForce { .. })]),
+        matches!(sent[..], [(0, MembershipMessage::Layout { .. })]),
         "{sent:?}"
     );
 }
@@ -307,12 +309,12 @@ fn resyncs_lost_batches() {
     // Sending no batches simulates a disk that lost them after the sync.
     for step in [Step::Committed, Step::Retired, Step::Released] {
         assert!(joining.storage().held().is_empty());
-        let take = Message::Membership(MembershipMessage::Take(at(step)));
+        let take = Message::Membership(MembershipMessage::Advance(at(step)));
         drive(&mut joining, from(0, take));
     }
     assert_eq!(joining.storage().held(), &copied);
     assert_eq!(joining.replica.damage().ranges(), &copied);
-    let effects = handle(&mut joining, Input::Timer(TimerId::Refetch));
+    let effects = handle(&mut joining, Input::Timer(Timer(TimerId::Resync)));
     let fetches = sends(&effects).into_iter().any(|(_, message)| {
         let Message::AntiEntropy(AntiEntropyMessage::Fetch { tokens, .. }) = message else {
             return false;
@@ -329,14 +331,14 @@ fn aborting_leader() -> Node {
         remove: vec![NodeId(2)],
         ..MembershipChange::default()
     });
-    drive(&mut leader, Input::Admin(request));
+    drive(&mut leader, admin(AdminCommand::Change(request)));
     for id in 0..2 {
         drive(&mut leader, ack(id, at(Step::Announced)));
     }
-    handle(&mut leader, Input::Withdraw([].into()));
+    handle(&mut leader, admin(AdminCommand::Abort([].into())));
     let change = leader.layout().and_then(Layout::change).cloned().unwrap();
     let lead = leader.layout().and_then(Layout::lead).cloned().unwrap();
-    let withdraw = Message::Membership(MembershipMessage::Withdraw(change, lead));
+    let withdraw = Message::Membership(MembershipMessage::Abort(change, lead));
     handle(&mut leader, from(0, withdraw));
     assert_eq!(leader.layout().unwrap().stage(), at(Step::Withdrawn));
     leader
@@ -349,13 +351,13 @@ fn leader_sends_abort_only_after_sync() {
     assert!(sends(&effects).is_empty(), "{effects:?}");
     let notified: Vec<u32> = drive(&mut leader, Input::Sync)
         .into_iter()
-        .filter(|(_, message)| matches!(message, MembershipMessage::Withdraw(..)))
+        .filter(|(_, message)| matches!(message, MembershipMessage::Abort(..)))
         .map(|(to, _)| to)
         .collect();
     assert_eq!(notified, [1, 2]);
     let sent = drive(&mut leader, ack(2, at(Step::Announced)));
     assert!(
-        matches!(sent[..], [(2, MembershipMessage::Withdraw(..))]),
+        matches!(sent[..], [(2, MembershipMessage::Abort(..))]),
         "{sent:?}"
     );
 }
@@ -403,7 +405,7 @@ fn previous_release_does_not_remove_leaving_node() {
     };
     drive(&mut leaving, announce(first));
     for step in [Step::Committed, Step::Retired] {
-        let take = MembershipMessage::Take(at(step));
+        let take = MembershipMessage::Advance(at(step));
         drive(&mut leaving, from(0, Message::Membership(take)));
     }
     drive(&mut leaving, announce(next));
@@ -470,7 +472,7 @@ fn complete_change(node: &mut Node, change: &Arc<Change>) {
     let announce = MembershipMessage::Announce(change.clone());
     drive(node, from(0, Message::Membership(announce)));
     for step in [Step::Committed, Step::Retired, Step::Released] {
-        let take = MembershipMessage::Take(at(step));
+        let take = MembershipMessage::Advance(at(step));
         drive(node, from(0, Message::Membership(take)));
     }
     assert_eq!(node.layout().unwrap().stage(), at(Step::Released));

@@ -7,7 +7,7 @@ use super::*;
 use crate::keyspace::KeyspaceBuilder;
 use crate::ring::hash::Token;
 use crate::store::model::version::Siblings;
-use crate::store::protocol::message::AntiEntropyMessage;
+use crate::store::protocol::AntiEntropyMessage;
 use crate::store::storage::disk::MemoryDisk;
 
 /// Handles `input` and the syncs that follow, and returns all effects.
@@ -57,7 +57,7 @@ fn read(node: &mut Node) -> Option<Siblings> {
         request: RequestId::default(),
         stage: node.layout().unwrap().stage(),
         key: key_one(),
-        place: None,
+        intended: None,
     };
     let effects = handle_and_sync(node, from(1, read));
     sends(&effects)
@@ -70,7 +70,7 @@ fn read(node: &mut Node) -> Option<Siblings> {
 
 /// Answers the node's fetch request and asserts that it serves the key again.
 fn assert_resyncs(node: &mut Node) {
-    let requested = handle_and_sync(node, Input::Timer(TimerId::Refetch));
+    let requested = handle_and_sync(node, Input::Timer(Timer(TimerId::Resync)));
     let requested = sends(&requested)
         .into_iter()
         .find_map(|(_, message)| match message {
@@ -82,11 +82,11 @@ fn assert_resyncs(node: &mut Node) {
         });
     let fetched = AntiEntropyMessage::Fetched {
         number: requested.expect("the node fetches from its peer"),
-        cells: [(key_one(), cell())].into(),
+        records: [(key_one(), cell())].into(),
         until: None,
     };
     let effects = handle_and_sync(node, from(1, Message::AntiEntropy(fetched)));
-    let is_complete = |effect: &Effect| matches!(effect, Effect::Observe(Event::Whole));
+    let is_complete = |effect: &Effect| matches!(effect, Effect::Observe(Event::Resynced));
     assert!(effects.iter().any(is_complete), "{effects:?}");
     assert_eq!(read(node), Some(cell()));
     store(node);
@@ -159,7 +159,7 @@ fn marks_every_corrupt_block_for_resync() {
             request: RequestId::default(),
             stage: node.layout().unwrap().stage(),
             key: key.clone(),
-            place: None,
+            intended: None,
         };
         handle_and_sync(&mut node, from(1, read));
         if node.replica.damage().needs_resync() {
@@ -188,7 +188,7 @@ fn resyncs_from_old_owners_during_change() {
     let (mut effects, mut rng) = (Vec::new(), || 0);
     let out = &mut Outbox::new(NodeId(1), Instant::ZERO, &mut rng, &mut effects);
     node.replica.mark_transfer_lost(&gained, out);
-    let effects = handle(&mut node, Input::Timer(TimerId::Refetch));
+    let effects = handle(&mut node, Input::Timer(Timer(TimerId::Resync)));
     let requested = sends(&effects).into_iter().any(|(_, message)| {
         matches!(message, Message::AntiEntropy(AntiEntropyMessage::Fetch { tokens, .. }) if !tokens.is_empty())
     });
@@ -235,15 +235,15 @@ fn answer_fetches(node: &mut Node, mut effects: Vec<Effect>, answers: usize) -> 
         effects = match request {
             Some((to, number)) => {
                 requested.push(to);
-                let (cells, until) = (Vec::new().into(), None);
+                let (records, until) = (Vec::new().into(), None);
                 let fetched = AntiEntropyMessage::Fetched {
                     number,
-                    cells,
+                    records,
                     until,
                 };
                 handle_and_sync(node, from(to, Message::AntiEntropy(fetched)))
             }
-            None => handle_and_sync(node, Input::Timer(TimerId::Refetch)),
+            None => handle_and_sync(node, Input::Timer(Timer(TimerId::Resync))),
         };
     }
     requested
@@ -253,7 +253,7 @@ fn lose_ranges(node: &mut Node, lost: &RangeSet) -> Vec<Effect> {
     let (mut effects, mut rng) = (Vec::new(), || 0);
     let out = &mut Outbox::new(node.id, Instant::ZERO, &mut rng, &mut effects);
     node.replica.mark_transfer_lost(lost, out);
-    handle_and_sync(node, Input::Timer(TimerId::Refetch))
+    handle_and_sync(node, Input::Timer(Timer(TimerId::Resync)))
 }
 
 /// The new corruption may have destroyed data that was already fetched.
@@ -281,7 +281,12 @@ fn resync_rotates_past_silent_source() {
         })
     };
     let first = requested(lose_ranges(&mut node, &lost));
-    let mut time_out = || requested(handle_and_sync(&mut node, Input::Timer(TimerId::Refetch)));
+    let mut time_out = || {
+        requested(handle_and_sync(
+            &mut node,
+            Input::Timer(Timer(TimerId::Resync)),
+        ))
+    };
     let second = time_out();
     assert_ne!(first.unwrap().0, second.unwrap().0);
     assert_eq!(
@@ -302,7 +307,7 @@ fn resyncs_gained_ranges_after_losing_change() {
     let before = node.layout().unwrap().placement().clone();
     let change = Arc::new(Change::plan(2, NodeId(0), before, &request).unwrap());
     let (version, step) = (2, Step::Committed);
-    let take = MembershipMessage::Take(Stage { version, step });
+    let take = MembershipMessage::Advance(Stage { version, step });
     handle_and_sync(&mut node, from(0, Message::Membership(take)));
     let announce = MembershipMessage::Announce(change.clone());
     handle_and_sync(&mut node, from(0, Message::Membership(announce)));

@@ -5,7 +5,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
 use crate::store::protocol::layout::{ChangeError, Lead, Placement};
-use crate::store::protocol::message::HintId;
+use crate::store::protocol::{AntiEntropyMessage, HintId};
 
 const LOST: u32 = 4;
 
@@ -28,7 +28,7 @@ fn announce(change: &Arc<Change>) -> Message {
 }
 
 fn take(version: u64, step: Step) -> Message {
-    Message::Membership(MembershipMessage::Take(stage(version, step)))
+    Message::Membership(MembershipMessage::Advance(stage(version, step)))
 }
 
 /// Handles `input`, syncs, and returns the messages sent.
@@ -42,14 +42,14 @@ pub(super) fn drive(node: &mut Node, input: Input) -> Vec<(NodeId, Message)> {
 }
 
 fn is_ack(message: &Message) -> bool {
-    use MembershipMessage::{Taken, TakenUp};
-    matches!(message, Message::Membership(Taken(_) | TakenUp(_)))
+    use MembershipMessage::{AdvanceAck, AnnounceAck};
+    matches!(message, Message::Membership(AdvanceAck(_) | AnnounceAck(_)))
 }
 
 fn is_layout(message: &Message) -> bool {
     matches!(
         message,
-        Message::Membership(MembershipMessage::InForce { .. })
+        Message::Membership(MembershipMessage::Layout { .. })
     )
 }
 
@@ -103,18 +103,18 @@ fn fences_lost_node_with_conflicting_change() {
 }
 
 fn hand_over(key: Key, stage: Stage) -> Message {
-    Message::HandOver {
+    Message::Hint {
         hint: HintId(7),
         stage,
         key,
         siblings: Default::default(),
-        place: None,
+        intended: None,
         age: Default::default(),
     }
 }
 
 fn is_handed_over(message: &Message) -> bool {
-    matches!(message, Message::HandedOver { hint: HintId(7) })
+    matches!(message, Message::HintStored { hint: HintId(7) })
 }
 
 #[test]
@@ -161,7 +161,7 @@ fn excluded_node_deletes_data_and_stays_removed() {
     let mut lost = node(LOST, 5);
     let placement = loss_change().after.clone();
     let version = 2;
-    let layout = MembershipMessage::InForce {
+    let layout = MembershipMessage::Layout {
         version,
         placement,
         led_by: Some(NodeId(0)),
@@ -224,11 +224,11 @@ fn aborts_change_that_adds_removed_node() {
             ..MembershipChange::default()
         });
         let mut leader = node(0, 5);
-        drive(&mut leader, Input::Admin(request));
+        drive(&mut leader, admin(AdminCommand::Change(request)));
         let refused = MembershipMessage::Refused(ChangeError::WasRemoved(NodeId(REMOVED)));
         let sent = drive(&mut leader, from(REMOVED, Message::Membership(refused)));
         let notified = sent.iter().filter_map(|(to, message)| match message {
-            Message::Membership(MembershipMessage::Withdraw(..)) => Some(to.0),
+            Message::Membership(MembershipMessage::Abort(..)) => Some(to.0),
             _ => None,
         });
         assert_eq!(notified.collect::<Vec<_>>(), expected, "{sent:?}");
@@ -245,7 +245,7 @@ fn removed_node_polls_for_hint_owners() {
         stage: stage(1, Step::Released),
         key: key.clone(),
         siblings: Siblings::preloaded(Value::new(b"1").unwrap()),
-        place: Some(owner),
+        intended: Some(owner),
     };
     let mut lost = node(LOST, 5);
     drive(&mut lost, from(1, hint));
@@ -253,7 +253,7 @@ fn removed_node_polls_for_hint_owners() {
         let placement = Layout::settled(version, ring, SETTINGS.quorum_config());
         let placement = placement.placement().clone();
         let led_by = Some(owner);
-        Message::Membership(MembershipMessage::InForce {
+        Message::Membership(MembershipMessage::Layout {
             version,
             placement,
             led_by,
@@ -269,12 +269,9 @@ fn removed_node_polls_for_hint_owners() {
     );
     assert_eq!((lost.state(), lost.hints()), (NodeState::Removed, 1));
     let is_poll = |(_, message): &(NodeId, Message)| {
-        matches!(
-            message,
-            Message::Membership(MembershipMessage::Inquire { .. })
-        )
+        matches!(message, Message::Membership(MembershipMessage::Poll { .. }))
     };
-    let sent = drive(&mut lost, Input::Timer(TimerId::Hints));
+    let sent = drive(&mut lost, Input::Timer(Timer(TimerId::Hints)));
     let (_, poll) = sent.into_iter().find(is_poll).unwrap();
     let last = without(&[NodeId(LOST), owner]);
     let layout = Layout::settled(3, last, SETTINGS.quorum_config());
@@ -282,10 +279,9 @@ fn removed_node_polls_for_hint_owners() {
     for (_, answer) in drive(&mut peer, from(LOST, poll)) {
         drive(&mut lost, from(1, answer));
     }
-    let sent = drive(&mut lost, Input::Timer(TimerId::Hints));
-    let hands_over = |to: &NodeId, message: &Message| {
-        *to != owner && matches!(message, Message::HandOver { .. })
-    };
+    let sent = drive(&mut lost, Input::Timer(Timer(TimerId::Hints)));
+    let hands_over =
+        |to: &NodeId, message: &Message| *to != owner && matches!(message, Message::Hint { .. });
     assert!(
         sent.iter().any(|(to, message)| hands_over(to, message)),
         "{sent:?}"
@@ -354,7 +350,7 @@ fn ignores_conflicting_change_and_abort_after_commit() {
         leader: NodeId(0),
         lost: Default::default(),
     };
-    let withdraw = Message::Membership(MembershipMessage::Withdraw(loss_change(), lead));
+    let withdraw = Message::Membership(MembershipMessage::Abort(loss_change(), lead));
     let sent = drive(&mut node, from(0, withdraw));
     assert!(!sent.iter().any(|(_, message)| is_ack(message)), "{sent:?}");
     assert_eq!(node.layout().unwrap().stage(), stage(2, Step::Committed));
@@ -367,13 +363,13 @@ fn follows_highest_ranked_leader() {
         let lost = [NodeId(0)].into();
         let leader = NodeId(leader);
         let lead = Lead { term, leader, lost };
-        Message::Membership(MembershipMessage::Lead(loss_change(), lead))
+        Message::Membership(MembershipMessage::Takeover(loss_change(), lead))
     };
     let follows = |sent: &[(NodeId, Message)]| {
         let follows = |message: &Message| {
             matches!(
                 message,
-                Message::Membership(MembershipMessage::Follows {
+                Message::Membership(MembershipMessage::TakeoverAck {
                     step: Some(Step::Announced),
                     ..
                 })
@@ -410,19 +406,14 @@ fn wiped_node_acknowledges_after_resync() {
     assert!(!sent.iter().any(|(_, message)| is_ack(message)), "{sent:?}");
     assert_eq!(wiped.state(), NodeState::Live);
     let sent = drive(&mut wiped, from(2, write(key_of(1, 5, true), 2)));
-    let [
-        (
-            _,
-            Message::OtherLife {
-                life: generation, ..
-            },
-        ),
-    ] = sent[..]
-    else {
+    let [(_, Message::WrongGeneration { generation, .. })] = sent[..] else {
         panic!("expected a new generation: {sent:?}");
     };
     let mut again = write(key_of(1, 5, true), 2);
-    if let Message::Write { life: field, .. } = &mut again {
+    if let Message::Write {
+        generation: field, ..
+    } = &mut again
+    {
         *field = generation;
     }
     let sent = drive(&mut wiped, from(2, again));
@@ -430,19 +421,15 @@ fn wiped_node_acknowledges_after_resync() {
         sent.iter().any(|(_, message)| is_declined(message)),
         "writes are declined until the resync ends: {sent:?}"
     );
-    let mut queue = drive(&mut wiped, Input::Timer(TimerId::Refetch));
+    let mut queue = drive(&mut wiped, Input::Timer(Timer(TimerId::Resync)));
     let mut replies = Vec::new();
     while let Some((to, message)) = queue.pop() {
-        if let Message::AntiEntropy(crate::store::protocol::message::AntiEntropyMessage::Fetch {
-            number,
-            ..
-        }) = message
-        {
+        if let Message::AntiEntropy(AntiEntropyMessage::Fetch { number, .. }) = message {
             assert_ne!(to, NodeId(LOST), "lost nodes are not contacted");
-            let (cells, until) = (Vec::new().into(), None);
-            let fetched = crate::store::protocol::message::AntiEntropyMessage::Fetched {
+            let (records, until) = (Vec::new().into(), None);
+            let fetched = AntiEntropyMessage::Fetched {
                 number,
-                cells,
+                records,
                 until,
             };
             replies = drive(&mut wiped, from(to.0, Message::AntiEntropy(fetched)));

@@ -26,24 +26,24 @@ fn new_owner_delivers_hints_before_acknowledging() {
         },
         key: gained.clone(),
         siblings: Siblings::preloaded(Value::new(b"1").unwrap()),
-        place: intended,
+        intended,
     };
     drive(&mut node, from(2, hint));
     assert!(!node.hinted_versions(&gained).is_empty());
     assert_eq!(node.hints(), 1);
     let is_ack = |(_, sent): &(NodeId, Message)| {
-        matches!(sent, Message::Membership(MembershipMessage::TakenUp(_)))
+        matches!(sent, Message::Membership(MembershipMessage::AnnounceAck(_)))
     };
     let announce = Message::Membership(MembershipMessage::Announce(Arc::new(change)));
     let sent = drive(&mut node, from(0, announce));
     assert!(!sent.iter().any(is_ack), "{sent:?}");
-    let sent = drive(&mut node, Input::Timer(TimerId::Hints));
+    let sent = drive(&mut node, Input::Timer(Timer(TimerId::Hints)));
     let hint = sent.iter().find_map(|(_, sent)| match sent {
-        Message::HandOver { hint, .. } => Some(*hint),
+        Message::Hint { hint, .. } => Some(*hint),
         _ => None,
     });
     let hint = hint.unwrap();
-    let confirmed = from(intended.unwrap().0, Message::HandedOver { hint });
+    let confirmed = from(intended.unwrap().0, Message::HintStored { hint });
     let sent = drive(&mut node, confirmed);
     assert_eq!(node.hints(), 0);
     assert!(sent.iter().any(is_ack), "{sent:?}");

@@ -10,7 +10,7 @@ use self::cluster::{CALL_BYTES_MAX, Cluster, MeteredDisk};
 use super::*;
 use crate::store::model::settings::AntiEntropy;
 use crate::store::model::version::{Actor, Dot};
-use crate::store::protocol::message::{ExchangeEnd, SettingsMessage};
+use crate::store::protocol::{ExchangeEnd, SettingsMessage};
 use crate::store::storage::{Lsm, LsmSettings, StorageEngine, Work};
 
 /// Enough keys for about three times [`CALL_BYTES_MAX`].
@@ -90,7 +90,7 @@ fn release_resumes_after_a_crash() {
 fn settled_layout_from_a_peer_waits_for_the_release() {
     let mut cluster = releasing();
     let placement = cluster.nodes[1].layout().unwrap().placement().clone();
-    let settled = MembershipMessage::InForce {
+    let settled = MembershipMessage::Layout {
         version: 2,
         placement,
         led_by: Some(NodeId(1)),
@@ -119,7 +119,7 @@ fn regained_range_has_only_the_new_copy() {
         remove: vec![NodeId(1)],
         ..MembershipChange::default()
     };
-    cluster.handle(0, Input::Admin(Arc::new(leave)));
+    cluster.handle(0, admin(AdminCommand::Change(Arc::new(leave))));
     cluster.run_until(|event| *event == Event::ChangeEnded { version: 3 });
     assert!(records(&cluster, 1).is_empty());
     cluster.restart(0);
@@ -135,11 +135,11 @@ fn trees_built_under_writes_find_exactly_the_difference() {
     let enabled = cluster.nodes[0]
         .versioned_settings()
         .next((NodeId(0), 0), &values);
-    let adopt = Message::Settings(SettingsMessage::Adopt(enabled.unwrap().into()));
+    let adopt = Message::Settings(SettingsMessage::Update(Box::new(enabled.unwrap().into())));
     cluster.handle(0, from(1, adopt.clone()));
     cluster.handle(1, from(0, adopt));
     cluster.store(1, key(KEYS), record(1));
-    cluster.handle(0, Input::Timer(TimerId::AntiEntropy));
+    cluster.handle(0, Input::Timer(Timer(TimerId::AntiEntropy)));
     let has_ended = |event: &Event| matches!(event, Event::ExchangeEnded { .. });
     for number in 0..40 {
         cluster.store(0, key(number), record(2));
@@ -147,10 +147,10 @@ fn trees_built_under_writes_find_exactly_the_difference() {
         cluster.step();
     }
     assert!(cluster.nodes[1].replica.is_building_tree(NodeId(0)));
-    let Event::ExchangeEnded { end, tally, .. } = cluster.run_until(has_ended) else {
+    let Event::ExchangeEnded { end, stats, .. } = cluster.run_until(has_ended) else {
         unreachable!()
     };
-    assert_eq!((end, tally.differing), (ExchangeEnd::Done, 1));
+    assert_eq!((end, stats.differing), (ExchangeEnd::Done, 1));
     assert_eq!(records(&cluster, 0), records(&cluster, 1));
 }
 
@@ -166,7 +166,7 @@ fn corrupt_table_is_rewritten_and_resynced() {
         for offset in [1_500_000, 2_500_000] {
             files.file_mut(&table).unwrap()[offset] ^= 1;
         }
-        cluster.run_until(|event| matches!(event, Event::Damaged { .. }));
+        cluster.run_until(|event| matches!(event, Event::DataLost { .. }));
         for number in KEYS..KEYS + 10 {
             cluster.store(0, key(number), record(2));
             cluster.store(1, key(number), record(2));
@@ -176,7 +176,7 @@ fn corrupt_table_is_rewritten_and_resynced() {
         if crashes {
             cluster.restart(0);
         }
-        cluster.run_until(|event| *event == Event::Whole);
+        cluster.run_until(|event| *event == Event::Resynced);
         while cluster.nodes[0].storage().is_recounting() {
             cluster.step();
         }

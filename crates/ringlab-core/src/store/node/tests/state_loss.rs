@@ -9,6 +9,7 @@ use super::catch_up::{Sent, VERSION, drive};
 use super::*;
 use crate::ring::hash::Token;
 use crate::sorted::SortedSet;
+use crate::store::Parameter;
 use crate::store::model::quorum::QuorumConfig;
 use crate::store::model::settings::Setting;
 use crate::store::protocol::layout::{ChangeError, Lead};
@@ -47,7 +48,7 @@ pub(super) fn without(node: u32) -> Arc<MembershipChange> {
 
 /// Returns a queue in which node 1 forwards `request` to node 0.
 pub(super) fn forwarded(request: Arc<MembershipChange>) -> MessageQueue {
-    MessageQueue::from([(1, 0, MembershipMessage::Wanted(request))])
+    MessageQueue::from([(1, 0, MembershipMessage::ChangeRequest(request))])
 }
 
 /// Delivers messages until none remain, except those that `should_drop` selects. Returns every
@@ -79,7 +80,7 @@ pub(super) fn enqueue(sender: u32, sent: Sent, queue: &mut MessageQueue) {
 fn cluster_with_lost_change() -> Vec<Node> {
     let mut nodes = cluster();
     let should_drop = |sender, to, sent: &MembershipMessage| {
-        sender != 0 && to == 0 && matches!(sent, MembershipMessage::TakenUp(_))
+        sender != 0 && to == 0 && matches!(sent, MembershipMessage::AnnounceAck(_))
             || to == 2 && !is_poll(sent)
     };
     deliver_all(&mut nodes, forwarded(set_r(3)), should_drop);
@@ -91,7 +92,7 @@ fn cluster_with_lost_change() -> Vec<Node> {
 const fn is_poll(sent: &MembershipMessage) -> bool {
     matches!(
         sent,
-        MembershipMessage::Inquire { .. } | MembershipMessage::Known { .. }
+        MembershipMessage::Poll { .. } | MembershipMessage::PollReply { .. }
     )
 }
 
@@ -117,7 +118,8 @@ fn polls_peers_once_before_planning() {
     };
     let announced = position(|sent| matches!(sent, MembershipMessage::Announce(_))).unwrap();
     let earlier = sent.range(..announced);
-    let replies = earlier.filter(|(_, _, sent)| matches!(sent, MembershipMessage::Known { .. }));
+    let replies =
+        earlier.filter(|(_, _, sent)| matches!(sent, MembershipMessage::PollReply { .. }));
     assert_eq!(replies.count(), 2, "{sent:?}");
     assert!(nodes.iter().all(|node| version_and_r(node) == (VERSION, 3)));
     let sent = deliver_all(&mut nodes, forwarded(set_r(1)), |_, _, _| false);
@@ -138,7 +140,7 @@ fn refuses_to_plan_over_lost_change() {
     assert_eq!(version_and_r(&nodes[0]), (VERSION - 1, SETTINGS.r));
     // A takeover by the node that knows the change resolves this.
     let mut queue = MessageQueue::new();
-    let take_over = Input::TakeOver([].into());
+    let take_over = admin(AdminCommand::TakeOver([].into()));
     enqueue(1, drive(&mut nodes[1], take_over), &mut queue);
     deliver_all(&mut nodes, queue, |_, _, _| false);
     assert!(
@@ -177,7 +179,10 @@ fn settings_request_applies_to_recovered_quorum() {
     let mut queue = MessageQueue::new();
     enqueue(
         0,
-        drive(&mut nodes[0], Input::Settings(request.into())),
+        drive(
+            &mut nodes[0],
+            admin(AdminCommand::Configure(Parameter::from_settings(&request))),
+        ),
         &mut queue,
     );
     assert_eq!(
@@ -214,11 +219,11 @@ fn abort_cancels_deferred_request() {
     let mut queue = MessageQueue::new();
     enqueue(
         0,
-        drive(&mut nodes[0], Input::Withdraw([].into())),
+        drive(&mut nodes[0], admin(AdminCommand::Abort([].into()))),
         &mut queue,
     );
     assert_eq!(refusals(&queue), [ChangeError::TakenBack]);
-    assert!(drive(&mut nodes[0], Input::Timer(TimerId::Inquiry)).is_empty());
+    assert!(drive(&mut nodes[0], Input::Timer(Timer(TimerId::Poll))).is_empty());
 }
 
 #[test]
@@ -238,12 +243,12 @@ fn poll_retries_then_refuses_request() {
         sent.iter()
             .any(|(_, _, sent)| matches!(sent, MembershipMessage::Announce(_)))
     );
-    let sent = drive(&mut nodes[0], Input::Timer(TimerId::Inquiry));
-    assert!(matches!(sent[..], [(2, MembershipMessage::Inquire { .. })]));
+    let sent = drive(&mut nodes[0], Input::Timer(Timer(TimerId::Poll)));
+    assert!(matches!(sent[..], [(2, MembershipMessage::Poll { .. })]));
     let mut queue = MessageQueue::new();
     enqueue(
         0,
-        drive(&mut nodes[0], Input::Timer(TimerId::Inquiry)),
+        drive(&mut nodes[0], Input::Timer(Timer(TimerId::Poll))),
         &mut queue,
     );
     assert_eq!(refusals(&queue), [ChangeError::Unheard(NodeId(2))]);
@@ -258,26 +263,15 @@ fn poll_skips_lost_nodes_and_stale_replies() {
         lost: vec![NodeId(2)],
         ..MembershipChange::default()
     });
-    let sent = drive(&mut nodes[0], Input::Admin(lost));
-    let [
-        (
-            1,
-            MembershipMessage::Inquire {
-                life: generation, ..
-            },
-        ),
-    ] = sent[..]
-    else {
+    let sent = drive(&mut nodes[0], admin(AdminCommand::Change(lost)));
+    let [(1, MembershipMessage::Poll { generation, .. })] = sent[..] else {
         panic!("expected a poll of the surviving peer: {sent:?}");
     };
     let stage = nodes[1].layout().map(Layout::stage);
     let known = |generation| {
         from(
             1,
-            Message::Membership(MembershipMessage::Known {
-                life: generation,
-                stage,
-            }),
+            Message::Membership(MembershipMessage::PollReply { generation, stage }),
         )
     };
     assert!(drive(&mut nodes[0], known(generation + 1)).is_empty());
@@ -292,18 +286,18 @@ fn poll_skips_lost_nodes_and_stale_replies() {
 fn followers_remind_leader_of_lost_term() {
     let mut nodes = cluster();
     let is_lost = |sender, to, sent: &MembershipMessage| {
-        sender != 0 && to == 0 && matches!(sent, MembershipMessage::TakenUp(_))
+        sender != 0 && to == 0 && matches!(sent, MembershipMessage::AnnounceAck(_))
     };
     deliver_all(&mut nodes, forwarded(set_r(3)), is_lost);
     let mut queue = MessageQueue::new();
-    let take_over = Input::TakeOver([].into());
+    let take_over = admin(AdminCommand::TakeOver([].into()));
     enqueue(1, drive(&mut nodes[1], take_over), &mut queue);
     deliver_all(&mut nodes, queue, |_, to, _| to == 0);
     let lead = nodes[2].layout().and_then(Layout::lead).unwrap();
     assert_eq!((lead.term, lead.leader), (1, NodeId(1)));
     nodes[1] = cluster().swap_remove(1);
     let mut queue = MessageQueue::new();
-    let timeout = Input::Timer(TimerId::Step);
+    let timeout = Input::Timer(Timer(TimerId::Step));
     enqueue(0, drive(&mut nodes[0], timeout), &mut queue);
     deliver_all(&mut nodes, queue, |_, _, _| false);
     assert!(
@@ -332,7 +326,7 @@ fn abandons_change_of_lost_leader() {
         if is_withdrawn {
             let abandoned = nodes[1].layout().unwrap();
             let lead = abandoned.lead().unwrap().clone();
-            let withdrawn = MembershipMessage::Withdraw(abandoned.change().unwrap().clone(), lead);
+            let withdrawn = MembershipMessage::Abort(abandoned.change().unwrap().clone(), lead);
             drive(&mut nodes[1], from(0, Message::Membership(withdrawn)));
             let step = nodes[1].layout().unwrap().stage().step;
             assert_eq!(step, Step::Withdrawn);
@@ -352,17 +346,20 @@ fn abandons_change_of_lost_leader() {
             sent.into_iter().map(|(_, sent)| sent).collect::<Vec<_>>()
         };
         let sent = receive(MembershipMessage::Announce(next.clone()));
-        let [MembershipMessage::TakenUp(taken_up)] = &sent[..] else {
+        let [MembershipMessage::AnnounceAck(taken_up)] = &sent[..] else {
             panic!("expected an ack of the new change: {sent:?}");
         };
         assert!(taken_up.is_same(&next));
         // If the announcement is dropped, the first message may be an abort or a takeover.
-        let sent = receive(MembershipMessage::Withdraw(next.clone(), lead.clone()));
-        let withdrawn = |sent: &MembershipMessage| matches!(sent, MembershipMessage::Taken(stage) if stage.step == Step::Withdrawn);
+        let sent = receive(MembershipMessage::Abort(next.clone(), lead.clone()));
+        let withdrawn = |sent: &MembershipMessage| matches!(sent, MembershipMessage::AdvanceAck(stage) if stage.step == Step::Withdrawn);
         assert!(sent.iter().any(withdrawn), "{sent:?}");
-        let sent = receive(MembershipMessage::Lead(next.clone(), lead));
+        let sent = receive(MembershipMessage::Takeover(next.clone(), lead));
         assert!(
-            matches!(sent[..], [MembershipMessage::Follows { step: None, .. }]),
+            matches!(
+                sent[..],
+                [MembershipMessage::TakeoverAck { step: None, .. }]
+            ),
             "{sent:?}"
         );
     }
@@ -378,11 +375,11 @@ fn ignores_takeover_of_conflicting_change() {
         from(0, Message::Membership(MembershipMessage::Announce(next))),
     );
     let mut queue = MessageQueue::new();
-    let take_over = Input::TakeOver([].into());
+    let take_over = admin(AdminCommand::TakeOver([].into()));
     enqueue(1, drive(&mut nodes[1], take_over), &mut queue);
     let sent = deliver_all(&mut nodes, queue, |_, to, _| to == 0);
     let follows = |(sender, _, sent): &(u32, u32, MembershipMessage)| {
-        *sender == 2 && matches!(sent, MembershipMessage::Follows { .. })
+        *sender == 2 && matches!(sent, MembershipMessage::TakeoverAck { .. })
     };
     assert!(!sent.iter().any(follows), "{sent:?}");
     let lead = nodes[2].layout().and_then(Layout::lead).unwrap();
@@ -404,18 +401,18 @@ fn ack_of_conflicting_change_does_not_count() {
     deliver_all(&mut nodes, forwarded(set_r(1)), is_third);
     deliver_all(&mut nodes, delayed, |_, _, _| false);
     let mut queue = MessageQueue::new();
-    let timeout = Input::Timer(TimerId::Step);
+    let timeout = Input::Timer(Timer(TimerId::Step));
     enqueue(0, drive(&mut nodes[0], timeout), &mut queue);
     deliver_all(&mut nodes, queue, |_, _, _| false);
     let step_of = |node: &Node| node.layout().unwrap().stage().step;
     assert!(nodes.iter().all(|node| step_of(node) == Step::Announced));
     // To resolve this, abort without node 2 and then send it the outcome.
     let mut queue = MessageQueue::new();
-    let withdraw = Input::Withdraw([NodeId(2)].into());
+    let withdraw = admin(AdminCommand::Abort([NodeId(2)].into()));
     enqueue(0, drive(&mut nodes[0], withdraw), &mut queue);
     deliver_all(&mut nodes, queue, |_, _, _| false);
     let settled = nodes[1].layout().unwrap();
-    let layout = MembershipMessage::InForce {
+    let layout = MembershipMessage::Layout {
         version: settled.stage().version,
         placement: settled.placement().clone(),
         led_by: settled.ended_by(),
@@ -440,14 +437,14 @@ fn hint_dots_stay_unique_after_corruption() {
         let Message::Write {
             request,
             write,
-            place,
-            life: generation,
+            intended,
+            generation,
             ..
         } = &mut message
         else {
             unreachable!("expected a write");
         };
-        (request.number, *place) = (number, Some(NodeId(0)));
+        (request.number, *intended) = (number, Some(NodeId(0)));
         *generation = node.replica.generation();
         Arc::make_mut(write).context = read.context();
         handle(node, from(2, message));
@@ -489,7 +486,7 @@ fn answers_finished_announcement_with_layout() {
         sends(&effects)[..],
         [(
             &NodeId(0),
-            Message::Membership(MembershipMessage::InForce { .. })
+            Message::Membership(MembershipMessage::Layout { .. })
         )]
     ));
 }
@@ -513,7 +510,7 @@ fn wiped_node_resyncs_writes_accepted_early() {
                 stage: Stage { version, step },
                 key: gained.clone(),
                 siblings: Siblings::preloaded(Value::new(b"1").unwrap()),
-                place: None,
+                intended: None,
             };
             let sent = drive(&mut node, from(2, copy));
             assert!(sent.is_empty(), "the write must not be declined: {sent:?}");

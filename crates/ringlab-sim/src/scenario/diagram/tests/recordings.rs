@@ -13,10 +13,10 @@ use ringlab_core::store::model::settings::{
 };
 use ringlab_core::store::model::version::VersionVector;
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::protocol::message::{Command, Event, Outcome, RequestId};
+use ringlab_core::store::protocol::{Command, Event, Outcome, RequestId};
 
 use super::Diagram;
-use crate::world::cluster::{Cluster, InitialState, Observation};
+use crate::world::cluster::{Cluster, InitialState, Observed};
 use crate::world::origin::START_TIME;
 
 /// A diagram's name in the document and the function that records it.
@@ -75,7 +75,7 @@ impl Recorder {
     }
 
     /// Runs until an observation matches `predicate`.
-    fn run_until(&mut self, mut predicate: impl FnMut(&Observation) -> bool) {
+    fn run_until(&mut self, mut predicate: impl FnMut(&Observed) -> bool) {
         let end = self.cluster.now() + TIMEOUT;
         loop {
             let mut matched = false;
@@ -113,7 +113,7 @@ impl Recorder {
         self.cluster.request(node, id, command);
         let mut read = None;
         self.run_until(|observation| match observation {
-            Observation::Told(answered, Outcome::Values(answer) | Outcome::Stored(answer))
+            Observed::Received(answered, Outcome::Values(answer) | Outcome::Stored(answer))
                 if *answered == id =>
             {
                 read = Some(answer.siblings.context());
@@ -195,7 +195,7 @@ fn sloppy_put() -> Diagram {
     recorder.cluster.recover(crashed).unwrap();
     recorder.diagram.note(crashed, "restarts from disk");
     recorder.run_until(|observation| {
-        matches!(observation, Observation::Event(_, Event::HintGone { .. }))
+        matches!(observation, Observed::Event(_, Event::HintRemoved { .. }))
     });
     recorder.diagram
 }
@@ -226,10 +226,7 @@ fn join() -> Diagram {
     };
     recorder.cluster.admin(NodeId(1), change);
     recorder.run_until(|observation| {
-        matches!(
-            observation,
-            Observation::Event(_, Event::ChangeEnded { .. })
-        )
+        matches!(observation, Observed::Event(_, Event::ChangeEnded { .. }))
     });
     recorder.diagram
 }
@@ -253,12 +250,12 @@ fn anti_entropy() -> Diagram {
     let mut diagram = Diagram::default();
     while cluster.step(end) {
         for observation in cluster.take_observations() {
-            if let Observation::Event(_, Event::ExchangeBegan { .. }) = observation {
+            if let Observed::Event(_, Event::ExchangeBegan { .. }) = observation {
                 diagram = Diagram::default();
             }
             diagram.observe(cluster.now(), &observation);
-            if let Observation::Event(_, Event::ExchangeEnded { tally, .. }) = observation
-                && tally.sent + tally.received > 0
+            if let Observed::Event(_, Event::ExchangeEnded { stats, .. }) = observation
+                && stats.sent + stats.received > 0
             {
                 return diagram;
             }
@@ -281,7 +278,7 @@ fn delete() -> Diagram {
     recorder.request(recorder.non_replica(), Command::Delete { key, context });
     let mut purged = BTreeSet::new();
     recorder.run_until(|observation| {
-        if let Observation::Event(node, Event::TombstonesForgotten { .. }) = observation {
+        if let Observed::Event(node, Event::TombstonesPurged { .. }) = observation {
             purged.insert(*node);
         }
         purged.len() == 3

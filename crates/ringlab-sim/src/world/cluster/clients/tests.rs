@@ -66,7 +66,7 @@ fn request_times_out_when_coordinator_crashes() {
     };
     let mut cluster = Cluster::running(origin, &[], Instant::ZERO, 1);
     let key = Key::new(b"key").unwrap();
-    cluster.submit(0, 1, ClientRequest::Get(key.clone()));
+    cluster.submit(0, 1, Request::get(key.clone()));
     cluster.crash(NodeId(0));
     cluster.run(DEFAULT_TIMEOUT - Duration::from_millis(1));
     assert_eq!(cluster.take_replies(), []);
@@ -76,19 +76,19 @@ fn request_times_out_when_coordinator_crashes() {
         &replies[..],
         [CompletedRequest {
             number: 1,
-            outcome: message::Outcome::NoAnswer,
+            outcome: None,
             ..
         }]
     ));
     cluster.recover(NodeId(0)).unwrap();
-    cluster.submit(0, 2, ClientRequest::Get(key));
+    cluster.submit(0, 2, Request::get(key));
     cluster.run(DEFAULT_TIMEOUT * 2);
     let replies = cluster.take_replies();
     assert!(matches!(
         &replies[..],
         [CompletedRequest {
             number: 2,
-            outcome: message::Outcome::Values(_),
+            outcome: Some(Outcome::Values(_)),
             ..
         }]
     ));

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use super::*;
-use crate::store::protocol::{self, Timer};
 use crate::store::storage::disk::DiskError;
 
 /// The most disk traffic that one input may cause.
@@ -59,7 +58,7 @@ pub(super) struct Cluster {
     pub(super) nodes: Vec<Node<MeteredDisk>>,
     pub(super) events: Vec<Event>,
     settings: Settings,
-    inputs: VecDeque<(usize, protocol::Input)>,
+    inputs: VecDeque<(usize, Input)>,
     timers: BTreeMap<(usize, Timer), Instant>,
     now: Instant,
 }
@@ -107,10 +106,10 @@ impl Cluster {
         let add = vec![spec(id as u32)];
         self.handle(
             0,
-            Input::Admin(Arc::new(MembershipChange {
+            admin(AdminCommand::Change(Arc::new(MembershipChange {
                 add,
                 ..MembershipChange::default()
-            })),
+            }))),
         );
     }
 
@@ -146,11 +145,10 @@ impl Cluster {
         );
     }
 
-    pub(super) fn handle(&mut self, id: usize, input: impl Into<protocol::Input>) {
-        use protocol::{Effect, Input};
+    pub(super) fn handle(&mut self, id: usize, input: Input) {
         let mut effects = Vec::new();
         self.disk(id).bytes.take();
-        self.nodes[id].step(self.now, &mut || 0, input.into(), &mut effects);
+        self.nodes[id].step(self.now, &mut || 0, input, &mut effects);
         let bytes = self.disk(id).bytes.take();
         assert!(bytes <= CALL_BYTES_MAX, "one input moved {bytes} bytes");
         for effect in effects {
@@ -163,7 +161,7 @@ impl Cluster {
                 Effect::Sync => self.inputs.push_back((id, Input::Sync)),
                 Effect::SetTimer { id: timer, at } => _ = self.timers.insert((id, timer), at),
                 Effect::CancelTimer(timer) => _ = self.timers.remove(&(id, timer)),
-                Effect::Observe(event) => self.events.extend(event.into_v1()),
+                Effect::Observe(event) => self.events.push(event),
                 _ => {}
             }
         }
@@ -181,7 +179,7 @@ impl Cluster {
         );
         self.timers.remove(&(id, timer));
         self.now = at;
-        self.handle(id, protocol::Input::Timer(timer));
+        self.handle(id, Input::Timer(timer));
     }
 
     /// Runs until an event matches, and returns it.

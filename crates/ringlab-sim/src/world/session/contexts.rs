@@ -1,14 +1,14 @@
-//! The client's cache of causal contexts, used for writes and for detecting stale reads.
+//! The session's cache of causal contexts, used for writes and for detecting stale reads.
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::Client;
-use crate::store::model::pair::Key;
-use crate::store::model::version::{ClusterId, ContextError, Dot, Siblings, VersionVector};
-use crate::store::protocol::message::Answer;
+use super::Session;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::{ClusterId, ContextError, Dot, Siblings, VersionVector};
+use ringlab_core::store::protocol::Answer;
 
 /// Maximum number of cached contexts. The least recently used is evicted and re-read on demand.
-pub const CONTEXTS_MAX: usize = 4_096;
+pub(super) const CONTEXTS_MAX: usize = 4_096;
 /// Maximum length of the queue that tracks recency.
 const USES_MAX: usize = 4 * CONTEXTS_MAX;
 
@@ -26,31 +26,30 @@ struct CachedContext {
     /// The context of the latest answer only. If that answer missed a version, a value derived from
     /// it must not supersede that version.
     context: VersionVector,
-    /// The newest versions that the client wrote or read. An answer without them is stale.
+    /// The newest versions that the session wrote or read. An answer without them is stale.
     versions: Vec<Dot>,
     /// Whether `versions` are all tombstones, which the cluster eventually purges.
     is_deleted: bool,
     tick: u64,
 }
 
-impl Client {
-    /// Exports the causal context of `key` for another client of the same cluster. O(actors).
+impl Session {
+    /// Exports the causal context of `key` for another session of the same cluster. O(actors).
     ///
     /// ```
-    /// # use ringlab_core as ringlab;
-    /// use ringlab::store::client::Client;
-    /// use ringlab::store::model::pair::Key;
-    /// use ringlab::store::model::version::{ClusterId, ContextError};
+    /// use ringlab_sim::world::session::Session;
+    /// use ringlab_core::store::model::pair::Key;
+    /// use ringlab_core::store::model::version::{ClusterId, ContextError};
     /// let key = Key::new(b"cart")?;
     /// let cluster = ClusterId(7);
-    /// let reader = Client::default();
-    /// let mut writer = Client::default();
+    /// let reader = Session::default();
+    /// let mut writer = Session::default();
     /// let context = reader.context(&key, cluster);
     /// assert_eq!(writer.import_context(key.clone(), &context, cluster), Ok(()));
     ///
     /// let foreign = writer.import_context(key, &context, ClusterId(8));
     /// assert!(matches!(foreign, Err(ContextError::OtherCluster { .. })));
-    /// # Ok::<(), ringlab::keyspace::KeyError>(())
+    /// # Ok::<(), ringlab_core::keyspace::KeyError>(())
     /// ```
     #[must_use]
     pub fn context(&self, key: &Key, cluster: ClusterId) -> Vec<u8> {
@@ -58,12 +57,12 @@ impl Client {
         self.contexts.get(key).unwrap_or(&empty).encode(cluster)
     }
 
-    /// Imports a context exported by [`Client::context`]. The next write to `key` supersedes
+    /// Imports a context exported by [`Session::context`]. The next write to `key` supersedes
     /// exactly the versions that the exporter had read, which may be none. O(actors).
     ///
     /// # Errors
     ///
-    /// Returns [`ContextError`] if the context is corrupt or belongs to another cluster. The client
+    /// Returns [`ContextError`] if the context is corrupt or belongs to another cluster. The session
     /// is then unchanged.
     pub fn import_context(
         &mut self,
@@ -77,15 +76,14 @@ impl Client {
         Ok(())
     }
 
-    /// Returns whether `answer` is stale: it misses a version that this client has written or read.
-    #[must_use]
-    pub fn is_ahead_of(&self, key: &Key, answer: &Answer) -> bool {
+    /// Returns whether `answer` is stale: it misses a version that this session has written or read.
+    pub(super) fn is_ahead_of(&self, key: &Key, answer: &Answer) -> bool {
         self.contexts.is_stale(key, &answer.siblings)
     }
 
     /// Returns the number of cached contexts.
-    #[must_use]
-    pub fn contexts(&self) -> usize {
+    #[cfg(test)]
+    pub(crate) fn contexts(&self) -> usize {
         self.contexts.by_key.len()
     }
 }
@@ -117,7 +115,7 @@ impl ContextCache {
     /// Caches the context of a successful write, unless the write has siblings.
     ///
     /// The context then stays as it was. A context that includes the write's dot would also include
-    /// the earlier dots of its actor, and so possibly a sibling that the client has not read.
+    /// the earlier dots of its actor, and so possibly a sibling that the session has not read.
     pub(super) fn record_write(&mut self, key: Key, siblings: &Siblings) {
         if siblings.versions().len() == 1 {
             let (versions, is_deleted) = versions_of(siblings);

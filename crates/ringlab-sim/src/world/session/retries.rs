@@ -1,15 +1,15 @@
-//! The client's retry policy: exponential backoff with jitter, and a budget that limits retries to
+//! The session's retry policy: exponential backoff with jitter, and a budget that limits retries to
 //! a fraction of all requests so that they cannot overwhelm a struggling cluster.
 
 use std::time::Duration;
 
-use crate::store::protocol::message::Random;
-use crate::time::doubled;
+use ringlab_core::store::protocol::Random;
+use ringlab_core::time::doubled;
 
 /// Maximum number of retries that the budget can accumulate.
-pub const RETRY_BUDGET_MAX: u32 = 10;
+pub(super) const RETRY_BUDGET_MAX: u32 = 10;
 /// Number of requests that add one retry to the budget.
-pub const REQUESTS_PER_RETRY: u32 = 10;
+pub(super) const REQUESTS_PER_RETRY: u32 = 10;
 /// Maximum number of times the backoff doubles.
 const DOUBLINGS_MAX: u32 = 6;
 
@@ -17,21 +17,21 @@ const DOUBLINGS_MAX: u32 = 6;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Retries {
     /// Maximum number of retries per request. Zero disables retries.
-    pub per_wish_max: u32,
+    pub per_request_max: u32,
     /// The initial backoff, doubled for each further retry. The actual delay is a random 50% to
-    /// 100% of it, so that clients do not retry in lockstep.
+    /// 100% of it, so that sessions do not retry in lockstep.
     pub after: Duration,
 }
 
 impl Retries {
     /// Never retries.
     pub const NONE: Self = Self {
-        per_wish_max: 0,
+        per_request_max: 0,
         after: Duration::ZERO,
     };
     /// Retries up to four times, with an initial backoff of a few round trips.
     pub const STANDARD: Self = Self {
-        per_wish_max: 4,
+        per_request_max: 4,
         after: Duration::from_millis(50),
     };
 

@@ -1,25 +1,20 @@
-//! The client for programs that drive nodes themselves, such as the simulator and so the dashboard.
-//! [`Cluster`](crate::Cluster) and the server do not use it: their client is in `store/api.rs`.
+//! A simulated user's session, which remembers causal contexts, retries and times out.
 //!
-//! [`Client`] is a state machine that performs no I/O. It chooses a request's coordinator, remembers its
-//! causal context, and retries it.
+//! [`Session`] is a state machine that performs no I/O:
 //!
-//! # Request flow
+//! 1. The driver passes a get, put or delete to [`Session::submit`].
+//! 2. The session sends it to a random coordinator, so it does not need the ring.
+//! 3. The driver passes the response, or a timeout, to [`Session::handle_reply`].
+//! 4. The session caches the key's causal context and returns exactly one [`Action::Finish`].
 //!
-//! 1. The driver passes a get, put or delete to [`Client::step`].
-//! 2. The client sends it to a random [coordinator](crate::store::coordinator), which contacts the
-//!    replicas. The client itself does not need the ring.
-//! 3. The driver passes the response, or a timeout, back as a [`ClientInput::Reply`].
-//! 4. The client caches the key's causal context and returns exactly one [`ClientAction::Finish`].
-//!
-//! A write can [carry the cached context](ClientInput::SubmitWithCachedContext), which identifies
+//! A write carries the cached context, which identifies
 //! the versions it supersedes. Only a get brings siblings into that context. If none is cached, the
-//! client reads the key first, and a put then replaces a single value but no siblings. Each round trip
+//! session reads the key first, and a put then replaces a single value but no siblings. Each round trip
 //! to a coordinator is called a *leg*.
 //!
 //! # Retries
 //!
-//! If [`Retries`] allows it, the client retries reads that failed or timed out, and writes that
+//! If [`Retries`] allows it, the session retries reads that failed or timed out, and writes that
 //! were rejected before anything was stored. It never retries a write whose outcome is unknown,
 //! such as one that timed out. The cluster would treat the retry as a new write, which could become
 //! a sibling of the original or overwrite a later update. The application should read the key and
@@ -27,76 +22,40 @@
 //!
 //! # Reading your own writes
 //!
-//! The client also retries a read that misses a version it has already written or read. This is
+//! The session also retries a read that misses a version it has already written or read. This is
 //! best effort: truncated contexts and purged tombstones look just like stale data, so the last
 //! answer is accepted when retries run out.
 
 mod contexts;
 mod retries;
-mod v1;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::ring::NodeId;
-use crate::store::model::version::Siblings;
-use crate::store::protocol::{Options, Outcome, Random, Refusal, Request, RequestId, RequestKind};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::{
+    Options, Outcome, Random, Refusal, Request, RequestId, RequestKind,
+};
 
-pub use self::contexts::CONTEXTS_MAX;
 use self::contexts::ContextCache;
+pub use self::retries::Retries;
 use self::retries::RetryBudget;
-pub use self::retries::{REQUESTS_PER_RETRY, RETRY_BUDGET_MAX, Retries};
-pub use self::v1::{ClientEffect, ClientRequest};
 
-/// Maximum number of in-flight requests per client. Further requests are rejected.
-pub const REQUESTS_MAX: usize = 4_096;
+/// Maximum number of in-flight requests per session. Further requests are rejected.
+const REQUESTS_MAX: usize = 4_096;
 /// The leg number at which retries stop, which keeps it within a `u8`.
 const LEGS_MAX: u8 = 200;
 /// The default response timeout. It exceeds the coordinator's default request deadline.
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(3);
 /// Maximum number of attempts when coordinators respond with [`Refusal::NotInCluster`].
-pub const ATTEMPTS_MAX: u32 = 3;
+const ATTEMPTS_MAX: u32 = 3;
 
-/// An input to [`Client::step`].
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub enum ClientInput {
-    /// Starts a request, which is sent as it is.
-    Submit {
-        /// Must be unique across all clients and their restarts, because nodes use it to detect
-        /// duplicates.
-        number: u64,
-        /// The request, with its context, condition, time to live and options.
-        request: Request,
-    },
-    /// Like [`Self::Submit`], but a write also supersedes the versions that this client last read or
-    /// wrote. A [replacing](Request::replacing) or conditional write is sent as it is.
-    SubmitWithCachedContext {
-        /// As in [`Self::Submit`].
-        number: u64,
-        /// The request. Its options also apply to a read that precedes it.
-        request: Request,
-    },
-    /// Ends a [`ClientAction::Send`]. Replies to earlier legs and finished requests are ignored.
-    Reply {
-        /// The ID of the leg.
-        id: RequestId,
-        /// The coordinator's response, or `None` after a timeout.
-        outcome: Option<Outcome>,
-    },
-    /// Ends a [`ClientAction::Wait`].
-    BackoffElapsed {
-        /// The request to retry.
-        number: u64,
-    },
-}
-
-/// What the driver must do after [`Client::step`].
+/// What the driver of a [`Session`] must do next for a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum ClientAction {
-    /// Send a request to a coordinator, and pass a [`ClientInput::Reply`] when it responds or the
-    /// time is up.
+pub enum Action {
+    /// Send a request to a coordinator, and call [`Session::handle_reply`] when it responds or
+    /// the time is up.
     Send {
         /// The coordinator.
         to: NodeId,
@@ -107,7 +66,7 @@ pub enum ClientAction {
         /// The response timeout.
         timeout: Duration,
     },
-    /// Pass [`ClientInput::BackoffElapsed`] after a delay.
+    /// Call [`Session::retry`] after a delay.
     Wait {
         /// The request to retry.
         number: u64,
@@ -123,40 +82,15 @@ pub enum ClientAction {
     },
 }
 
-/// A client of the store. See the [module documentation](self) for the request flow.
-///
-/// ```
-/// # use ringlab_core as ringlab;
-/// use std::time::Duration;
-/// use ringlab::ring::NodeId;
-/// use ringlab::store::client::{Client, ClientAction, ClientInput};
-/// use ringlab::store::model::pair::{Key, Value};
-/// use ringlab::store::{Condition, Request};
-///
-/// let mut client = Client::default();
-/// let mut rng = || 7;
-/// client.set_coordinators([NodeId(4)]);
-/// let request = Request::put(Key::new(b"lock")?, Value::new(b"ada")?)
-///     .with_condition(Condition::Absent)
-///     .with_ttl(Duration::from_secs(30));
-/// let action = client.step(&mut rng, ClientInput::Submit { number: 1, request });
-/// let Some(ClientAction::Send { to, id, .. }) = action else { panic!() };
-/// assert_eq!(to, NodeId(4));
-///
-/// // The driver sends the request and reports the result, here a timeout.
-/// let action = client.step(&mut rng, ClientInput::Reply { id, outcome: None });
-/// assert_eq!(action, Some(ClientAction::Finish { number: 1, outcome: None }));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
-/// ```
+/// One user's requests and causal contexts. See the [module documentation](self) for the request flow.
 #[derive(Clone, Debug)]
-pub struct Client {
+pub struct Session {
     coordinators: Vec<NodeId>,
     contexts: ContextCache,
     in_flight: BTreeMap<u64, InFlight>,
     retries: Retries,
     budget: RetryBudget,
     timeout: Duration,
-    /// The overrides for [`Client::submit`], whose requests have none of their own.
     options: Options,
 }
 
@@ -172,7 +106,7 @@ struct InFlight {
     in_backoff: bool,
 }
 
-impl Default for Client {
+impl Default for Session {
     fn default() -> Self {
         Self {
             coordinators: Vec::new(),
@@ -186,7 +120,7 @@ impl Default for Client {
     }
 }
 
-impl Client {
+impl Session {
     /// Sets the nodes that requests may be sent to. Without any, every request is rejected.
     pub fn set_coordinators(&mut self, coordinators: impl IntoIterator<Item = NodeId>) {
         self.coordinators.clear();
@@ -199,27 +133,15 @@ impl Client {
     }
 
     /// Sets the response timeout. It should exceed the coordinators' request deadline, or the
-    /// client gives up before it learns the outcome.
+    /// session gives up before it learns the outcome.
     pub const fn set_timeout(&mut self, timeout: Duration) {
         self.timeout = timeout;
     }
 
-    /// Processes one input, and returns the driver's next action for that request. Returns `None` if
-    /// the input is outdated.
-    #[must_use]
-    pub fn step(&mut self, rng: &mut dyn Random, input: ClientInput) -> Option<ClientAction> {
-        match input {
-            ClientInput::Submit { number, request } => self.start(rng, number, request, false),
-            ClientInput::SubmitWithCachedContext { number, request } => {
-                let needs_context = is_write(&request) && !request.is_replacing();
-                self.start(rng, number, request, needs_context)
-            }
-            ClientInput::Reply { id, outcome } => self.receive(rng, id, outcome),
-            ClientInput::BackoffElapsed { number } => {
-                let in_backoff = &mut self.in_flight.get_mut(&number)?.in_backoff;
-                std::mem::take(in_backoff).then(|| self.send(rng, number))?
-            }
-        }
+    /// Sets the overrides of the cluster's settings for later requests. They also apply to the read that
+    /// precedes a write.
+    pub const fn set_options(&mut self, options: Options) {
+        self.options = options;
     }
 
     /// Returns whether request `number` is still in flight.
@@ -234,13 +156,18 @@ impl Client {
         self.in_flight.len()
     }
 
-    fn start(
+    /// Starts a request. A write supersedes the versions that this session last read or wrote, unless it
+    /// is [replacing](Request::replacing) or conditional.
+    ///
+    /// `number` must be unique across all sessions, because nodes use it to detect duplicates.
+    #[must_use]
+    pub fn submit(
         &mut self,
         rng: &mut dyn Random,
         number: u64,
         request: Request,
-        needs_context: bool,
-    ) -> Option<ClientAction> {
+    ) -> Option<Action> {
+        let needs_context = is_write(&request) && !request.is_replacing();
         if self.in_flight.contains_key(&number) {
             return Some(refuse(number, Refusal::RepeatedId));
         }
@@ -248,10 +175,10 @@ impl Client {
             return Some(refuse(number, Refusal::Overloaded));
         }
         // A write that has its context skips the read (leg 0) and starts at leg 1.
-        let lacks_context = needs_context && self.contexts.get(request.command.key()).is_none();
+        let lacks_context = needs_context && self.contexts.get(request.command().key()).is_none();
         let in_flight = InFlight {
             leg: u8::from(is_write(&request) && !lacks_context),
-            request,
+            request: request.with_options(self.options),
             needs_context,
             attempts: 0,
             retries: 0,
@@ -262,12 +189,22 @@ impl Client {
         self.send(rng, number)
     }
 
-    fn receive(
+    /// Ends an [`Action::Wait`]. Returns `None` if the request is not waiting.
+    #[must_use]
+    pub fn retry(&mut self, rng: &mut dyn Random, number: u64) -> Option<Action> {
+        let in_backoff = &mut self.in_flight.get_mut(&number)?.in_backoff;
+        std::mem::take(in_backoff).then(|| self.send(rng, number))?
+    }
+
+    /// Ends an [`Action::Send`] with the coordinator's response, or with `None` after a timeout. Returns
+    /// `None` for a reply to an earlier leg or a finished request.
+    #[must_use]
+    pub fn handle_reply(
         &mut self,
         rng: &mut dyn Random,
         id: RequestId,
         outcome: Option<Outcome>,
-    ) -> Option<ClientAction> {
+    ) -> Option<Action> {
         let number = id.number;
         let in_flight = self.in_flight.get_mut(&number)?;
         if in_flight.leg != id.leg {
@@ -279,14 +216,14 @@ impl Client {
             return self.send(rng, number);
         }
         if let Some(delay) = self.schedule_retry(rng, id, outcome.as_ref()) {
-            return Some(ClientAction::Wait { number, delay });
+            return Some(Action::Wait { number, delay });
         }
         let in_flight = self.in_flight.get_mut(&number)?;
-        let key = in_flight.request.command.key().clone();
+        let key = in_flight.request.command().key().clone();
         match &outcome {
             Some(Outcome::Values(answer)) if is_write(&in_flight.request) && is_read(id.leg) => {
                 let has_conflict = answer.siblings.values().count() > 1;
-                if has_conflict && in_flight.request.command.kind() == RequestKind::Put {
+                if has_conflict && in_flight.request.command().kind() == RequestKind::Put {
                     self.contexts.record_read(key, &Siblings::default());
                 } else {
                     self.contexts.record_read(key, &answer.siblings);
@@ -297,10 +234,10 @@ impl Client {
             }
             Some(Outcome::Values(answer)) => self.contexts.record_read(key, &answer.siblings),
             Some(Outcome::Stored(answer)) => self.contexts.record_write(key, &answer.siblings),
-            Some(Outcome::QuorumUnreachable { .. } | Outcome::Refused(_)) | None => {}
+            _ => {}
         }
         self.in_flight.remove(&number);
-        Some(ClientAction::Finish { number, outcome })
+        Some(Action::Finish { number, outcome })
     }
 
     /// Schedules a retry if the outcome, the policy and the budget allow one, and returns its delay.
@@ -313,7 +250,7 @@ impl Client {
         let in_flight = self.in_flight.get(&id.number)?;
         let is_retryable = match outcome {
             Some(Outcome::Values(answer)) => {
-                self.is_ahead_of(in_flight.request.command.key(), answer)
+                self.is_ahead_of(in_flight.request.command().key(), answer)
             }
             Some(Outcome::QuorumUnreachable { may_be_stored, .. }) => {
                 is_read(id.leg) || !may_be_stored
@@ -322,10 +259,11 @@ impl Client {
                 refusal,
                 Refusal::NotInCluster | Refusal::Overloaded | Refusal::TooFewReplicasUp
             ),
-            Some(Outcome::Stored(_)) => false,
+            Some(_) => false,
             None => is_read(id.leg),
         };
-        let has_retries_left = in_flight.retries < self.retries.per_wish_max && id.leg < LEGS_MAX;
+        let has_retries_left =
+            in_flight.retries < self.retries.per_request_max && id.leg < LEGS_MAX;
         if !is_retryable || !has_retries_left || !self.budget.try_spend() {
             return None;
         }
@@ -338,12 +276,12 @@ impl Client {
     }
 
     /// Sends the request's current leg to a random coordinator.
-    fn send(&mut self, rng: &mut dyn Random, number: u64) -> Option<ClientAction> {
+    fn send(&mut self, rng: &mut dyn Random, number: u64) -> Option<Action> {
         let in_flight = self.in_flight.get_mut(&number)?;
         in_flight.attempts += 1;
         let original = &in_flight.request;
         let needs_context = in_flight.needs_context;
-        let key = original.command.key();
+        let key = original.command().key();
         let context = needs_context.then(|| self.contexts.get(key)).flatten();
         // Read the key again if its context was evicted in the meantime.
         if needs_context && context.is_none() && !is_read(in_flight.leg) {
@@ -356,11 +294,11 @@ impl Client {
         }
         let leg = in_flight.leg;
         let request = match context {
-            _ if is_read(leg) => Request::get(key.clone()).with_options(original.options),
+            _ if is_read(leg) => Request::get(key.clone()).with_options(original.options()),
             Some(context) => original.clone().with_context(context),
             None => original.clone(),
         };
-        Some(ClientAction::Send {
+        Some(Action::Send {
             to: self.coordinators[(rng.next_u64() % count) as usize],
             id: RequestId { number, leg },
             request,
@@ -374,12 +312,12 @@ const fn is_read(leg: u8) -> bool {
 }
 
 fn is_write(request: &Request) -> bool {
-    request.command.kind() != RequestKind::Get
+    request.command().kind() != RequestKind::Get
 }
 
-const fn refuse(number: u64, refusal: Refusal) -> ClientAction {
+const fn refuse(number: u64, refusal: Refusal) -> Action {
     let outcome = Some(Outcome::Refused(refusal));
-    ClientAction::Finish { number, outcome }
+    Action::Finish { number, outcome }
 }
 
 #[cfg(test)]
