@@ -42,7 +42,11 @@ fn a_sibling_beyond_the_byte_limit_is_refused() {
     lab.then(get(User::Ben, "cart"), 1);
     lab.then(put(User::Ada, "cart", "green tea"), 1);
     let trace = lab.then(put(User::Ben, "cart", "milk"), 1).snapshot.trace;
-    assert!(matches!(trace.unwrap().answer, Some(Answer::Refused(_))));
+    let refusal = ringlab_core::store::Refusal::SiblingsTooLarge {
+        bytes: 13,
+        limit: 6,
+    };
+    assert_eq!(trace.unwrap().answer, Some(Answer::Refused(refusal)));
 }
 
 #[test]

@@ -5,6 +5,9 @@ use ringlab_sim::engine::protocol::{Answer, Fallback, NotTried, Request, StepKin
 
 use crate::format::text::{plural, user_name};
 
+#[cfg(test)]
+mod tests;
+
 /// Returns the label and description of a trace step.
 pub(super) fn step(step: &StepKind, name: impl Fn(NodeId) -> String) -> (&'static str, String) {
     match step {
@@ -97,6 +100,9 @@ pub(crate) fn answer(request: &Request, answer: &Answer) -> String {
         }
         Answer::Refused(NotTried::TooManySiblings { .. }) => {
             "Refused: too many siblings".to_owned()
+        }
+        Answer::Refused(NotTried::SiblingsTooLarge { .. }) => {
+            "Refused: the siblings would exceed sibling-bytes-max".to_owned()
         }
         Answer::Refused(NotTried::ValueTooLarge { .. }) => {
             "Refused: the value is too large".to_owned()
