@@ -1,6 +1,6 @@
 //! The replicated key-value store.
 //!
-//! A request travels from a client to a [`coordinator`], which uses the [ring](crate::ring) to
+//! A request travels from a [`Client`] to a [`coordinator`], which uses the [ring](crate::ring) to
 //! pick each [`replica`] and waits for a quorum. A [`node`] hosts a coordinator and a replica, and
 //! runs the background protocols: [`membership`], [`gossip`], anti-entropy, recovery and [`tombstone_gc`].
 //!
@@ -9,8 +9,9 @@
 //! These all build on [`model`] (keys, versions and settings), [`storage`] (the LSM tree) and
 //! [`protocol`] (inputs, effects and messages).
 //!
-//! To run a node, start at [`Node::step`].
+//! To run a node, start at [`Node::step`]. To send it requests, start at [`Client::next`].
 
+mod client;
 pub mod coordinator;
 pub mod replica;
 pub mod node;
@@ -36,6 +37,9 @@ pub mod text;
 #[doc(hidden)]
 pub mod backup;
 
+#[doc(inline)]
+pub use self::api::ApiError;
+pub use self::client::{Client, Fitness, Next};
 pub use self::model::condition::{Condition, ETag};
 pub use self::model::config::{Config, ConfigChange, ConfigError, Parameter};
 pub use self::model::level::Level;

@@ -1,10 +1,8 @@
 //! Drives three nodes with a queue, timers and syncs of its own, as a program does that puts them on
 //! its own network. Time is virtual, so the run takes no real time and always gives the same result.
 //!
-//! This driver uses no `Sequencer`, so it gives none of the promises that rest on one. Two
-//! conditional writes that require the same ETag can both succeed, and a write that has failed can
-//! later become a sibling. To prevent that, keep all nodes in one process, and run each request as
-//! an `Attempt`.
+//! Each request has a `Client`, which tells the driver what to do next. The clients share a `Sequencer`,
+//! which orders the writes of each key.
 //!
 //!     cargo run -p ringlab --example own_driver
 
@@ -12,17 +10,20 @@ use std::collections::{BTreeMap, VecDeque};
 use std::error::Error;
 use std::time::Duration;
 
-use ringlab::HashRing;
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::token;
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::settings::Settings;
-use ringlab::store::model::version::ClusterId;
+use ringlab::store::model::version::{ClusterId, Siblings};
 use ringlab::store::node::{NodeResources, StartOptions};
 use ringlab::store::protocol::layout::Layout;
 use ringlab::store::storage::disk::MemoryDisk;
-use ringlab::store::{Effect, Input, Node, Outcome, Request, RequestId, Timer};
+use ringlab::store::{
+    Client, Condition, Effect, Fitness, Input, Next, Node, Outcome, Request, RequestId, Sequencer,
+    Timer,
+};
 use ringlab::time::Instant;
+use ringlab::{HashRing, kv};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
@@ -37,6 +38,8 @@ struct Driver {
     inputs: VecDeque<(NodeId, Input)>,
     timers: BTreeMap<(NodeId, Timer), Instant>,
     replies: BTreeMap<RequestId, Outcome>,
+    /// Its tickets are positions in the list that `run` is given.
+    sequencer: Sequencer<usize>,
     now: Instant,
     /// The source of request numbers and random numbers.
     counter: u64,
@@ -62,8 +65,35 @@ impl Driver {
         Ok(node.storage().engine().disk().clone())
     }
 
-    /// Sends a request to `coordinator`, and runs the nodes until it has answered.
-    fn request(&mut self, coordinator: NodeId, request: Request) -> Result<Outcome> {
+    /// Starts all `requests` at once, and returns their results in the order in which they end.
+    fn run(&mut self, layout: &Layout, requests: &[Request]) -> Vec<kv::Result<Siblings>> {
+        let placement = layout.placement();
+        let client = |request: &Request| Client::new(request.clone(), placement.sizes.r);
+        let mut clients = Vec::from_iter(requests.iter().map(client));
+        let mut due = VecDeque::from_iter(0..clients.len());
+        let mut results = Vec::new();
+        while let Some(ticket) = due.pop_front().or_else(|| self.sequencer.pop_ready()) {
+            let fitness = |id| self.nodes.get(&id).map_or(Fitness::NotServing, Fitness::of);
+            let running = self.nodes.keys().copied();
+            let pick = |client: &Client| client.pick_coordinator(placement, running, fitness);
+            match clients[ticket].next(&mut self.sequencer, ticket, pick) {
+                // The ticket comes back from `pop_ready`.
+                Next::Wait => {}
+                // These disks are in memory. With real ones, write the epoch to a file first.
+                Next::SaveEpoch(_) => due.push_back(ticket),
+                Next::Send { to, request } => {
+                    let outcome = self.call(to, request);
+                    clients[ticket].handle_reply(&mut self.sequencer, outcome);
+                    due.push_back(ticket);
+                }
+                Next::Done(result) => results.push(result.map_err(kv::Error::from)),
+            }
+        }
+        results
+    }
+
+    /// Sends a request to `coordinator`, and runs the nodes until it answers or the time is up.
+    fn call(&mut self, coordinator: NodeId, request: Request) -> Option<Outcome> {
         self.counter += 1;
         let number = self.counter;
         let id = RequestId { number, leg: 0 };
@@ -71,7 +101,7 @@ impl Driver {
         self.inputs.push_back((coordinator, input));
         let deadline = self.now + TIMEOUT;
         while !self.replies.contains_key(&id) && self.advance(deadline) {}
-        Ok(self.replies.remove(&id).ok_or("no answer")?)
+        self.replies.remove(&id)
     }
 
     /// Handles the next input, or else the next timer that is due by `end`. Returns whether there was one.
@@ -138,16 +168,17 @@ fn main() -> Result<()> {
     let key = Key::new(b"cart")?;
     let (tea, jam) = (Value::new(b"tea")?, Value::new(b"jam")?);
     let put = |value: &Value| Request::put(key.clone(), value.clone()).replacing();
-    let outcome = driver.request(a, put(&tea))?;
-    println!("put tea: {:?}", outcome.summary());
+    let create = |value| put(value).with_condition(Condition::Absent);
+    let results = driver.run(&layout, &[create(&tea), create(&jam)]);
+    let [Ok(_), Err(refused)] = &results[..] else {
+        panic!("only the first may find the key absent: {results:?}");
+    };
+    println!("created tea, but not jam: {refused}");
 
+    // W = 2 needs no third node.
     let disk = driver.crash(c)?;
-    let outcome = driver.request(b, put(&jam))?;
-    println!("put jam while c is down: {:?}", outcome.summary());
-    assert!(
-        matches!(outcome, Outcome::Stored(_)),
-        "W = 2 needs no third node"
-    );
+    driver.run(&layout, &[put(&jam)]).remove(0)?;
+    println!("put jam while c is down");
 
     let options = driver.options(c);
     driver.start(Node::recover(&options, settings, NodeResources::new(disk))?);

@@ -4,7 +4,7 @@
 //! By default a key has N = 3 replicas, of which R = 2 must answer a read and W = 2 a write.
 //! A put to the server runs like this:
 //!
-//! 1. The client, `store::api::Client`, takes a [`Request`](store::Request), whose key has been hashed. It
+//! 1. The [`Client`](store::Client) takes a [`Request`](store::Request), whose key has been hashed. It
 //!    sends that to the key's first healthy replica, a [node](store::Node).
 //! 2. That node's [coordinator](store::coordinator) looks up the N nodes that follow the hash on the
 //!    [`Ring`](ring::Ring).
@@ -15,9 +15,6 @@
 //!
 //! [`Cluster::put`] follows the same rules in memory, with no log to sync. While a key's replicas are
 //! running and agree, it takes the *direct path*: the coordinator calls them instead of sending messages.
-//!
-//! `store::api` holds the rules that `Cluster`, the server and `ringlab/testing` share. It changes with
-//! the HTTP API, so it is hidden from these pages and is not stable.
 //!
 //! # What most programs need
 //!
@@ -59,7 +56,7 @@
 //! | measure how millions of keys distribute | [`keyspace`] |
 //! | use another algorithm, or reproduce nginx, Redis or Cassandra | [`placement`] |
 //! | predict what a change or an outage does | [`plan`] |
-//! | run nodes on your own network and disks | [`store`], and the example `own_driver` |
+//! | run nodes on your own network and disks | [`store::Client`], [`store::Node`], and the example `own_driver` |
 //!
 //! This crate re-exports two others. `ringlab-plan` has [`placement`] and [`plan`], and `ringlab-core`
 //! has the rest. These modules are documented in those crates, and have the same paths under `ringlab`.

@@ -3,16 +3,14 @@
 use std::time::Duration;
 
 use super::Cluster;
-use super::keys::DEPLOYMENT;
 use crate::kv::Code;
 use crate::ring::NodeId;
-use crate::store::api::{ApiResult, Client};
+use crate::store::api::{ApiError, ApiResult};
 use crate::store::model::health::Health;
 use crate::store::model::quorum::Fallback;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::RequestKind;
-use crate::store::supervision::LocalReport;
-use crate::store::{Input, Outcome, Request, RequestId};
+use crate::store::{Client, Fitness, Input, Next, Outcome, Request, RequestId};
 use crate::time::Instant;
 
 /// The nodes that served a request.
@@ -39,35 +37,43 @@ impl Route {
 impl Cluster {
     /// Carries out a request, and returns the key's record.
     pub(super) fn request(&mut self, request: Request) -> ApiResult<Siblings> {
-        let mut client = Client::new(request, DEPLOYMENT, self.placement.sizes.r);
+        let mut client = Client::new(request, self.placement.sizes.r);
         loop {
-            let turn = client.await_turn(&mut self.sequencer, ());
-            debug_assert!(turn.is_some(), "requests run one at a time");
-            self.run_round(&mut client);
-            client.end_turn(&mut self.sequencer);
-            if let Some(result) = client.result() {
-                let replicas = || self.placement.replicas(client.key().token());
-                return result.map_err(|error| self.explain(error, &replicas()));
+            let nodes = self.driver.nodes();
+            let fitness = |id| nodes.get(&id).map(Fitness::of).unwrap_or_default();
+            let pick = |client: &Client| {
+                client.pick_coordinator(&self.placement, nodes.keys().copied(), fitness)
+            };
+            match client.next(&mut self.sequencer, (), pick) {
+                Next::Wait => self
+                    .sequencer
+                    .pop_ready()
+                    .expect("requests run one at a time"),
+                // No record outlives the process.
+                Next::SaveEpoch(_) => {}
+                Next::Send { to, request } => self.run_round(&mut client, to, request),
+                Next::Done(result) => {
+                    return result.map_err(|error| self.explain_failure(error, &client));
+                }
             }
         }
     }
 
-    fn run_round(&mut self, client: &mut Client) {
-        let nodes = self.driver.nodes();
-        let fitness = |id| nodes.get(&id).map(|node| LocalReport::fitness(node, true));
-        let fitness = |id| fitness(id).unwrap_or_default();
-        let picked = client.pick_coordinator(&self.placement, nodes.keys().copied(), fitness);
-        let Some(coordinator) = picked else {
-            return client.give_up(Code::Unavailable.error("every node has crashed; restart them"));
-        };
-        let mut request = client.start(&mut self.sequencer);
+    fn explain_failure(&self, mut error: ApiError, client: &Client) -> ApiError {
+        if error.code == Code::Unavailable && client.outcome().is_none() {
+            error.message = "every node has crashed; restart them".into();
+        }
+        self.explain(error, &self.placement.replicas(client.key().token()))
+    }
+
+    fn run_round(&mut self, client: &mut Client, coordinator: NodeId, mut request: Request) {
         if client.last_round() != RequestKind::Get {
             self.apply_lineage();
             self.changes.note(client.key());
         }
         let outcome = self.driver.call_directly(coordinator, &mut request);
         let outcome = outcome.or_else(|| self.send(coordinator, request));
-        client.conclude(&mut self.sequencer, outcome);
+        client.handle_reply(&mut self.sequencer, outcome);
         self.record_route(coordinator, client.outcome());
     }
 

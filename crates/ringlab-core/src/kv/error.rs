@@ -46,7 +46,6 @@ impl Error {
     }
 }
 
-#[doc(hidden)]
 impl From<ApiError> for Error {
     fn from(error: ApiError) -> Self {
         Self(error)

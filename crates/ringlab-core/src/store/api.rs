@@ -7,7 +7,7 @@
 //! |---|---|
 //! | [`Arguments::validate`] | limits, and the syntax of conditions |
 //! | [`Deployment`] | the [`Request`](super::Request) for an [`Operation`], and contexts |
-//! | [`Client`] | the request's turn, its coordinator, its rounds and its result |
+//! | [`Client`](super::Client) | the request's turn, its coordinator, its rounds and its result |
 //! | [`record_of`] | the [`ApiError`] for each refusal |
 //! | [`Remedy`] | an error's advice, in the terms of HTTP, Rust or JavaScript |
 //! | [`Reply`] | statuses, and the merging of equal siblings |
@@ -32,7 +32,6 @@ mod precondition;
 mod operation;
 mod reply;
 mod deployment;
-mod client;
 mod slots;
 pub mod batch;
 mod listing;
@@ -46,7 +45,6 @@ mod update;
 mod update_queue;
 mod watch;
 
-pub use self::client::{Client, Fitness};
 pub use self::deployment::Deployment;
 pub(crate) use self::deployment::leaves_siblings;
 pub use self::error::{ApiError, ApiResult, Code};

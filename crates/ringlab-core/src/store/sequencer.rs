@@ -24,8 +24,9 @@ use crate::store::protocol::Request;
 /// A queue of writes per key. A conditional write runs alone, and plain writes run together. Writes
 /// start in the order in which they arrived.
 ///
-/// `T` is the driver's handle for a waiting write. The driver must limit their number. To keep failed
-/// writes from disturbing later ones, it also runs each request as an [`Attempt`].
+/// `T` is the driver's handle for a waiting write. The driver must limit their number. A driver that runs each
+/// request with a [`Client`](super::Client) needs only [`begin_epoch`](Self::begin_epoch) and
+/// [`pop_ready`](Self::pop_ready).
 ///
 /// ```
 /// # use ringlab_core as ringlab;
@@ -52,6 +53,10 @@ pub struct Sequencer<T> {
     /// The fencing token of the writes that start now.
     fencing_token: FencingToken,
     recent: RecentWrites,
+    /// The tickets of the clients whose turn has come, oldest first.
+    pub(super) ready: VecDeque<T>,
+    /// The latest epoch that a client's driver has saved.
+    pub(super) saved_epoch: u32,
 }
 
 #[derive(Clone, Debug)]
@@ -89,6 +94,8 @@ impl<T> Default for Sequencer<T> {
             queues: BTreeMap::new(),
             fencing_token,
             recent: RecentWrites::default(),
+            ready: VecDeque::new(),
+            saved_epoch: 0,
         }
     }
 }
@@ -106,6 +113,12 @@ impl<T> Sequencer<T> {
     #[must_use]
     pub const fn epoch(&self) -> u32 {
         self.fencing_token.epoch
+    }
+
+    /// Returns the ticket of a client whose [wait](super::Next::Wait) has ended, in the order in which the
+    /// waits ended.
+    pub fn pop_ready(&mut self) -> Option<T> {
+        self.ready.pop_front()
     }
 
     /// Returns `ticket` if `write` may be sent to a coordinator now. Otherwise a later call to

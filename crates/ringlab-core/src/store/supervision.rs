@@ -28,7 +28,7 @@ pub use self::disk_space::{SharedDisk, SpaceEstimate};
 pub use self::joining::{JoinProgress, REJOIN_DELAY};
 pub use self::local_report::LocalReport;
 pub use self::problems::Problem;
-pub use crate::store::api::Fitness;
+pub use crate::store::Fitness;
 
 /// What a driver last heard from one node.
 pub trait NodeReport {

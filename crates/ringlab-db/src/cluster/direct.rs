@@ -3,9 +3,8 @@
 use std::iter;
 use std::sync::atomic::Ordering;
 
-use ringlab_core::store::Request;
-use ringlab_core::store::api::{Client, Fitness};
 use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::{Client, Fitness, Request};
 
 use super::Cluster;
 
@@ -31,7 +30,7 @@ impl Cluster {
             return None;
         }
         let placement = state.layout.placement();
-        let mut client = Client::new(request, self.deployment(), placement.sizes.r);
+        let mut client = Client::new(request, placement.sizes.r);
         // No report is needed, because the direct path checks each replica itself.
         let coordinator = client.pick_coordinator(placement, iter::empty(), |_| Fitness::Fit)?;
         let round = client.start_read(&self.write_order.shared_sequencer())?;

@@ -6,7 +6,8 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::{join, join_all};
-use ringlab_core::store::api::{Client, Write, Written};
+use ringlab_core::store::Client;
+use ringlab_core::store::api::{Write, Written};
 use ringlab_core::store::model::version::Siblings;
 
 use super::Cluster;
@@ -61,7 +62,7 @@ impl Cluster {
         index: usize,
         mut client: Client,
     ) -> Option<(usize, Client)> {
-        let coordinator = self.pick_coordinator(&mut client);
+        let coordinator = self.pick_coordinator(&client);
         let Some((coordinator, turns)) = coordinator.zip(self.write_order.try_turn(&mut client))
         else {
             return Some((index, client));

@@ -3,12 +3,12 @@
 use futures_util::future::BoxFuture;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::store::api::{
-    self, Client, Deployment, Operation, Page, Quorum, Scan, Versions, Write, Written,
+    self, Deployment, Operation, Page, Quorum, Scan, Versions, Write, Written,
 };
 use ringlab_core::store::model::settings::{Merge, Strictness};
 use ringlab_core::store::protocol::RequestKind;
 use ringlab_core::store::supervision::Problem;
-use ringlab_core::store::{Outcome, Refusal};
+use ringlab_core::store::{Client, Outcome, Refusal};
 
 use super::Cluster;
 use super::status::problem;

@@ -2,9 +2,9 @@
 
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
-use ringlab_core::store::Sequencer;
-use ringlab_core::store::api::Client;
+use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::{Client, Sequencer};
 use smallvec::SmallVec;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
@@ -27,8 +27,7 @@ struct Shared {
     refusals: Refusals,
 }
 
-/// The permission to write a key. It can outlive its [`Client`], so dropping it takes the place of
-/// [`Client::end_turn`].
+/// The permission to write a key. It can outlive its [`Client`], and ends when it is dropped.
 pub(super) struct Turn {
     /// `None` if the turn has already been ended.
     order: Option<WriteOrder>,
@@ -137,14 +136,17 @@ impl Drop for Turn {
 }
 
 impl<'a> Rounds<'a> {
-    /// Starts the next round of each client, and returns the requests to send.
+    /// Starts the next round of each client, and returns the requests to send to `coordinator`.
     pub(super) fn start(
         order: &'a WriteOrder,
+        coordinator: NodeId,
         clients: &'a mut [Client],
         turns: Turns,
     ) -> (Self, Batch) {
         let mut sequencer = order.sequencer();
-        let requests = clients.iter_mut().map(|it| it.start(&mut sequencer));
+        let requests = clients
+            .iter_mut()
+            .map(|it| it.start(&mut sequencer, coordinator));
         let requests = requests.collect();
         let epoch = clients.iter().find_map(|it| it.epoch_to_save(&sequencer));
         let rounds = Self {

@@ -5,11 +5,10 @@ use std::slice;
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::Request;
-use ringlab_core::store::api::Client;
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::RequestKind;
 use ringlab_core::store::supervision::NodeReport;
+use ringlab_core::store::{Client, Request};
 use tokio::time::Instant;
 
 use super::Cluster;
@@ -39,7 +38,7 @@ impl Cluster {
 
     pub(super) fn client(&self, request: Request) -> Client {
         let default_r = self.state().layout.placement().sizes.r;
-        Client::new(request, self.deployment(), default_r)
+        Client::new(request, default_r).with_fencing(self.deployment().is_one_process())
     }
 
     /// Runs the rounds that a request still needs, and returns its result.
@@ -72,7 +71,7 @@ impl Cluster {
             .await
     }
 
-    pub(super) fn pick_coordinator(&self, client: &mut Client) -> Option<Coordinator> {
+    pub(super) fn pick_coordinator(&self, client: &Client) -> Option<Coordinator> {
         let state = self.state();
         let report = |id| Some(state.nodes.get(&id)?.report());
         let fitness = |id| report(id).map_or_else(Default::default, |it| it.summary().fitness());
@@ -89,7 +88,7 @@ impl Cluster {
         clients: &mut [Client],
         turns: Turns,
     ) -> ApiResult<()> {
-        let (rounds, requests) = Rounds::start(&self.write_order, clients, turns);
+        let (rounds, requests) = Rounds::start(&self.write_order, coordinator.id, clients, turns);
         self.save_epoch(rounds.epoch).await?;
         let (sender, reply) = ReplyTo::channel();
         self.send(coordinator.id, Job::Requests(requests, sender))?;

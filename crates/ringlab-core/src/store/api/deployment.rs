@@ -145,8 +145,9 @@ impl Deployment {
         }
     }
 
-    /// Returns whether all nodes share a process, and so are of one release.
-    pub(super) const fn is_one_process(self) -> bool {
+    /// Returns whether all nodes share a process, and so one sequencer.
+    #[must_use]
+    pub const fn is_one_process(self) -> bool {
         self.has_sequencer
     }
 

@@ -21,9 +21,7 @@ const ROUNDS_MAX: u8 = 16;
 /// A client's request on its way through a [`Sequencer`], which remembers what its next round must
 /// do.
 ///
-/// `Cluster` and the server wrap each attempt in the client of `store/api/client.rs`, which lists
-/// the steps that a driver must take. A driver without that client makes the same calls on the
-/// sequencer, starting with [`Sequencer::admit_attempt`].
+/// Each [`Client`](crate::store::Client) has one, and makes the calls on the sequencer for it.
 ///
 /// All nodes must be in the driver's process, and at [level 4](crate::store::Level::V4) or above.
 #[derive(Clone, Debug)]

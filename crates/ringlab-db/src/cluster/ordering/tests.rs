@@ -2,8 +2,6 @@ use std::slice;
 use std::time::Duration;
 
 use futures_util::FutureExt;
-use ringlab_core::store::api::Deployment;
-use ringlab_core::store::model::version::ClusterId;
 use ringlab_core::store::{Condition, Outcome, Refusal, Request};
 
 use super::*;
@@ -12,7 +10,7 @@ const HOUR: Duration = Duration::from_secs(3600);
 
 fn conditional() -> Client {
     let delete = Request::delete(Key::new(b"cart").unwrap()).with_condition(Condition::Exists);
-    Client::new(delete, Deployment::new(ClusterId(1), true), 2)
+    Client::new(delete, 2)
 }
 
 fn must_wait(order: &WriteOrder) -> bool {
@@ -22,7 +20,7 @@ fn must_wait(order: &WriteOrder) -> bool {
 
 fn start<'a>(order: &'a WriteOrder, client: &'a mut Client) -> (Rounds<'a>, Batch) {
     let turns = order.try_turn(client).unwrap();
-    Rounds::start(order, slice::from_mut(client), turns)
+    Rounds::start(order, NodeId(0), slice::from_mut(client), turns)
 }
 
 #[tokio::test]

@@ -22,13 +22,13 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::sorted::{SortedMap, SortedSet};
 use ringlab_core::store::api::batch::{ResponseSize, group_by_key};
 use ringlab_core::store::api::{
-    ApiResult, Client, Code, Deployment, Operation, REQUESTS_MAX, Reply, Update, UpdateQueues,
+    ApiResult, Deployment, Operation, REQUESTS_MAX, Reply, Update, UpdateQueues,
 };
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::{ClusterId, Siblings};
 use ringlab_core::store::protocol::contents::Message;
 use ringlab_core::store::protocol::{Command, Event};
-use ringlab_core::store::{Outcome, Request, RequestId, Sequencer};
+use ringlab_core::store::{Client, Next, Outcome, Request, RequestId, Sequencer};
 use ringlab_core::time::Instant;
 
 use self::history::{History, Success};
@@ -64,8 +64,6 @@ pub(crate) struct Application {
     sequencer: Sequencer<u32>,
     updates: UpdateQueues<u32>,
     polls: SortedMap<u32, Poll>,
-    /// The operations that wait for room in `running`.
-    admitted: VecDeque<u32>,
     /// The operations that wait for an answer, each with its coordinator.
     running: BTreeMap<u32, NodeId>,
     /// The nodes that have been sent a request since they last crashed.
@@ -294,23 +292,35 @@ impl Application {
                     self.finish(number, outcome, engine.now());
                 }
             } else if self.running.len() < REQUESTS_MAX
-                && let Some(number) = self.admitted.pop_front()
+                && let Some(number) = self.sequencer.pop_ready()
             {
-                self.start_round(number, engine);
+                self.advance(number, engine);
             } else {
                 return;
             }
         }
     }
 
-    fn start_round(&mut self, number: u32, engine: &mut Engine) {
+    /// Takes the next step of a request whose turn has come, or whose round has ended.
+    fn advance(&mut self, number: u32, engine: &mut Engine) {
         let processes = self.history.entry(number).call.processes;
+        let pick = |client: &Client| nodes::pick_coordinator(client, processes, engine);
         let pending = self.requests.get_mut(&number);
         let Pending { id, client, .. } = pending.expect("the operation has a request");
-        let Some(coordinator) = nodes::pick_coordinator(client, processes, engine) else {
-            client.give_up(Code::Unavailable.error("no node is serving"));
-            return self.end_round(number, engine);
-        };
+        let id = *id;
+        match client.next(&mut self.sequencer, number, pick) {
+            Next::Wait => self.number_further_round(number),
+            // The simulated server never restarts.
+            Next::SaveEpoch(_) => self.advance(number, engine),
+            Next::Send { to, request } => {
+                self.record_round(number, id, to);
+                engine.cluster_mut().send_direct(to, id, request);
+            }
+            Next::Done(record) => self.end_request(number, record, engine),
+        }
+    }
+
+    fn record_round(&mut self, number: u32, id: RequestId, coordinator: NodeId) {
         self.tracers.retain(|(traced, _)| *traced != number);
         if self.tracers.len() == TRACES_MAX {
             self.tracers.pop_front();
@@ -319,8 +329,6 @@ impl Application {
             .push_back((number, Tracer::following(id.number)));
         self.coordinators.insert(coordinator);
         self.running.insert(number, coordinator);
-        let request = client.start(&mut self.sequencer);
-        engine.cluster_mut().send_direct(coordinator, *id, request);
     }
 
     /// Queues an operation for the coordinator, or returns its outcome if it needs none.
@@ -348,11 +356,14 @@ impl Application {
             _ => self.next_request_id(number),
         };
         let default_r = engine.layout().placement().sizes.r;
-        let client = Client::new(request, self.deployment(number), default_r);
+        let is_fenced = self.deployment(number).is_one_process();
+        let mut client = Client::new(request, default_r).with_fencing(is_fenced);
         if client.is_write() {
             self.written.insert(client.key().clone());
         }
-        self.queue(
+        let first = client.next(&mut self.sequencer, number, |_| None);
+        debug_assert_eq!(first, Next::Wait);
+        self.requests.insert(
             number,
             Pending {
                 id,
@@ -368,10 +379,14 @@ impl Application {
         request_id(number, call.rounds)
     }
 
-    fn queue(&mut self, number: u32, mut pending: Pending) {
-        let admitted = pending.client.await_turn(&mut self.sequencer, number);
-        self.admitted.extend(admitted);
-        self.requests.insert(number, pending);
+    fn number_further_round(&mut self, number: u32) {
+        let id = self.next_request_id(number);
+        let pending = self.requests.get_mut(&number);
+        let pending = pending.expect("the operation has a request");
+        pending.id = id;
+        if !pending.client.is_write() {
+            pending.id.number |= FURTHER_READ;
+        }
     }
 
     /// Handles a coordinator's answer, or `None` if there will be none. That may finish the operation.
@@ -379,23 +394,14 @@ impl Application {
         if self.running.remove(&number).is_some()
             && let Some(pending) = self.requests.get_mut(&number)
         {
-            pending.client.conclude(&mut self.sequencer, outcome);
-            self.end_round(number, engine);
+            pending.client.handle_reply(&mut self.sequencer, outcome);
+            self.advance(number, engine);
         }
     }
 
-    fn end_round(&mut self, number: u32, engine: &mut Engine) {
+    fn end_request(&mut self, number: u32, record: ApiResult<Siblings>, engine: &mut Engine) {
         let pending = self.requests.remove(&number);
-        let mut pending = pending.expect("the operation has a request");
-        self.admitted
-            .extend(pending.client.end_turn(&mut self.sequencer));
-        let Some(record) = pending.client.result() else {
-            pending.id = self.next_request_id(number);
-            if !pending.client.is_write() {
-                pending.id.number |= FURTHER_READ;
-            }
-            return self.queue(number, pending);
-        };
+        let pending = pending.expect("the operation has a request");
         let written = match pending.client.request().command() {
             Command::Get { .. } => None,
             Command::Put { key, value, .. } => Some((key, Some(value.clone()))),

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::api::{ApiResult, Client, Code};
+use ringlab_core::store::api::ApiResult;
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::RequestKind;
 use ringlab_core::store::protocol::layout::Placement;
 use ringlab_core::store::supervision::LocalReport;
-use ringlab_core::store::{Outcome, RequestId, Sequencer, next_epoch};
+use ringlab_core::store::{Client, Next, Outcome, Request, RequestId, Sequencer, next_epoch};
 use ringlab_core::time::Instant;
 
 use super::{Hooks, Quorums};
@@ -52,8 +52,6 @@ struct Running {
 pub(super) struct Requests {
     jobs: BTreeMap<usize, Job>,
     sequencer: Sequencer<usize>,
-    /// The jobs whose turn has come.
-    admitted: VecDeque<usize>,
     running: BTreeMap<RequestId, Running>,
     results: VecDeque<(usize, ApiResult<Siblings>)>,
     sent: u64,
@@ -64,11 +62,28 @@ pub(super) struct Requests {
 }
 
 impl Requests {
-    /// Queues the next round of a job.
-    pub(super) fn submit(&mut self, call: usize, mut job: Job) {
-        let admitted = job.client.await_turn(&mut self.sequencer, call);
-        self.admitted.extend(admitted);
+    /// Queues the first round of a job.
+    pub(super) fn submit(&mut self, call: usize, job: Job) {
         self.jobs.insert(call, job);
+        self.advance(call, None);
+    }
+
+    /// Takes a job's next step, and returns a round to send if its turn has come. Without a `cluster`, such
+    /// a job fails instead.
+    fn advance(&mut self, call: usize, cluster: Option<&Cluster>) -> Option<(NodeId, Request)> {
+        let job = self.jobs.get_mut(&call).expect("the call has a job");
+        let pick = |client: &Client| pick_coordinator(client, cluster?);
+        match job.client.next(&mut self.sequencer, call, pick) {
+            Next::Wait => None,
+            // A restart takes the saved epoch from the old sequencer.
+            Next::SaveEpoch(_) => self.advance(call, cluster),
+            Next::Send { to, request } => Some((to, request)),
+            Next::Done(result) => {
+                self.jobs.remove(&call);
+                self.results.push_back((call, result));
+                None
+            }
+        }
     }
 
     /// Fails every request, and starts a new sequencer.
@@ -76,8 +91,8 @@ impl Requests {
         for (id, running) in std::mem::take(&mut self.running) {
             self.conclude(id, running.call, None);
         }
-        while let Some(call) = self.admitted.pop_front() {
-            self.fail_unsent(call);
+        while let Some(call) = self.sequencer.pop_ready() {
+            self.advance(call, None);
         }
         let saved = (!restart.has_lost_epoch).then(|| self.sequencer.epoch());
         let clock = cluster.unix_time() + restart.clock_error;
@@ -88,31 +103,22 @@ impl Requests {
             .begin_epoch(next_epoch(saved, clock.as_secs(), held));
     }
 
-    fn fail_unsent(&mut self, call: usize) {
-        let mut job = self.jobs.remove(&call).expect("the call has a job");
-        job.client
-            .give_up(Code::Unavailable.error("no node is serving"));
-        self.end_round(call, job);
-    }
-
     /// Sends the rounds whose turn has come.
     pub(super) fn send(&mut self, hooks: &Hooks, cluster: &mut Cluster, oracle: &mut Oracle) {
         for id in self.timed_out.drain(..) {
             oracle.record_timeout(id);
         }
-        while let Some(call) = self.admitted.pop_front() {
-            let job = self.jobs.get_mut(&call).expect("the call has a job");
-            let Some(coordinator) = pick_coordinator(&mut job.client, cluster) else {
-                self.fail_unsent(call);
+        while let Some(call) = self.sequencer.pop_ready() {
+            let Some((coordinator, request)) = self.advance(call, Some(cluster)) else {
                 continue;
             };
+            let job = &self.jobs[&call];
             let id = RequestId {
                 number: REQUEST_NUMBER_OFFSET + self.sent,
                 leg: 0,
             };
             self.sent += 1;
             let coordinator = (hooks.route)(coordinator, id);
-            let request = job.client.start(&mut self.sequencer);
             let read = oracle.read(job.client.key(), &job.read);
             oracle.record_server_request(id, cluster.now(), &request, &read);
             oracle.record_intent(id, job.intent());
@@ -170,18 +176,9 @@ impl Requests {
 
     fn conclude(&mut self, id: RequestId, call: usize, outcome: Option<Outcome>) {
         self.timed_out.extend(outcome.is_none().then_some(id));
-        let mut job = self.jobs.remove(&call).expect("the call has a job");
-        job.client.conclude(&mut self.sequencer, outcome);
-        self.end_round(call, job);
-    }
-
-    fn end_round(&mut self, call: usize, mut job: Job) {
-        self.admitted
-            .extend(job.client.end_turn(&mut self.sequencer));
-        match job.client.result() {
-            Some(result) => self.results.push_back((call, result)),
-            None => self.submit(call, job),
-        }
+        let job = self.jobs.get_mut(&call).expect("the call has a job");
+        job.client.handle_reply(&mut self.sequencer, outcome);
+        self.advance(call, None);
     }
 }
 
@@ -211,7 +208,7 @@ pub(crate) fn placement(cluster: &Cluster) -> Option<&Placement> {
     Some(layouts.max_by_key(|layout| layout.stage())?.placement())
 }
 
-fn pick_coordinator(client: &mut Client, cluster: &Cluster) -> Option<NodeId> {
+fn pick_coordinator(client: &Client, cluster: &Cluster) -> Option<NodeId> {
     let fitness = |id| Some(LocalReport::fitness(cluster.node(id)?, cluster.is_up(id)));
     let nodes = Vec::from_iter(cluster.nodes().map(Node::id));
     client.pick_coordinator(placement(cluster)?, nodes.into_iter(), |id| {

@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use ringlab_core::store::Client;
 use ringlab_core::store::Request;
 use ringlab_core::store::api::{
-    ApiResult, Arguments, Change, Client, Code, Deployment, Increment, Object, Operation,
-    Precondition, Touch, Update, UpdateQueues, Versions,
+    ApiResult, Arguments, Change, Code, Deployment, Increment, Object, Operation, Precondition,
+    Touch, Update, UpdateQueues, Versions,
 };
 use ringlab_core::store::model::version::{ClusterId, Dot, Siblings};
 use ringlab_core::store::protocol::RequestKind;
@@ -209,7 +210,7 @@ impl Server {
 
     fn client(&self, request: Request) -> Client {
         let deployment = Deployment::new(ClusterId(0), self.hooks.has_fencing);
-        Client::new(request, deployment, self.default_r)
+        Client::new(request, self.default_r).with_fencing(deployment.is_one_process())
     }
 
     fn queue_update(&mut self, index: usize, change: ApiResult<Change>) {

@@ -1,7 +1,7 @@
 //! The nodes that the simulated server can reach, and its choice of a coordinator among them.
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::api::Client;
+use ringlab_core::store::Client;
 use ringlab_core::store::supervision::{Fitness, LocalReport};
 
 use crate::engine::{COORDINATOR, Engine};
@@ -14,7 +14,7 @@ pub(super) fn is_reachable(id: NodeId, engine: &Engine) -> bool {
 /// In a cluster of `processes`, the one that a client calls coordinates whatever the key. The
 /// engine's coordinator stands for it, because it stores no key and faults spare it.
 pub(super) fn pick_coordinator(
-    client: &mut Client,
+    client: &Client,
     processes: bool,
     engine: &Engine,
 ) -> Option<NodeId> {

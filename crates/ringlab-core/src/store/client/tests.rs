@@ -6,7 +6,6 @@ use crate::HashRing;
 use crate::store::Condition;
 use crate::store::model::pair::Value;
 use crate::store::model::settings::Settings;
-use crate::store::model::version::ClusterId;
 use crate::store::protocol::Answer;
 
 fn placement() -> Placement {
@@ -26,21 +25,42 @@ fn put() -> Request {
 }
 
 fn client(request: Request) -> Client {
-    Client::new(request, Deployment::new(ClusterId(1), true), 2)
+    Client::new(request, 2)
 }
 
-fn pick(client: &mut Client, fitness: impl Fn(NodeId) -> Fitness) -> Option<NodeId> {
+fn pick(client: &Client, fitness: impl Fn(NodeId) -> Fitness) -> Option<NodeId> {
     client.pick_coordinator(&placement(), (0..4).map(NodeId), fitness)
+}
+
+fn next<T>(client: &mut Client, sequencer: &mut Sequencer<T>, ticket: T) -> Next {
+    client.next(sequencer, ticket, |client| pick(client, |_| Fitness::Fit))
 }
 
 /// Runs a round that ends with `outcome`, and returns its coordinator.
 fn round(client: &mut Client, sequencer: &mut Sequencer<()>, outcome: Option<Outcome>) -> NodeId {
-    assert_eq!(client.await_turn(sequencer, ()), Some(()));
-    let coordinator = pick(client, |_| Fitness::Fit).unwrap();
-    client.start(sequencer);
-    client.conclude(sequencer, outcome);
-    client.end_turn(sequencer);
-    coordinator
+    loop {
+        match next(client, sequencer, ()) {
+            Next::Wait => assert_eq!(sequencer.pop_ready(), Some(())),
+            Next::SaveEpoch(_) => {}
+            Next::Send { to, .. } => {
+                client.handle_reply(sequencer, outcome);
+                return to;
+            }
+            Next::Done(result) => panic!("{result:?}"),
+        }
+    }
+}
+
+/// Runs a round that finds no coordinator, and returns the request's error.
+fn round_without_nodes(client: &mut Client, sequencer: &mut Sequencer<()>) -> ApiError {
+    loop {
+        match client.next(sequencer, (), |_| None) {
+            Next::Wait => assert_eq!(sequencer.pop_ready(), Some(())),
+            Next::SaveEpoch(_) => {}
+            Next::Done(Err(error)) => return error,
+            other => panic!("{other:?}"),
+        }
+    }
 }
 
 fn stored() -> Option<Outcome> {
@@ -56,7 +76,7 @@ fn prefers_a_fit_replica_then_any_fit_node_then_an_impaired_one() {
     let replicas = placement().replicas(key().token());
     let other = (0..4).map(NodeId).find(|id| !replicas.contains(id));
     let with = |first, rest, outsider| {
-        pick(&mut client(put()), |id| match id {
+        pick(&client(put()), |id| match id {
             id if id == replicas[0] => first,
             id if replicas.contains(&id) => rest,
             _ => outsider,
@@ -78,7 +98,7 @@ fn tries_each_node_once_while_they_answer_that_they_have_left() {
     tried.sort();
     assert_eq!(tried, [0, 1, 2, 3].map(NodeId));
     assert_eq!(client.result(), None);
-    assert_eq!(pick(&mut client, |_| Fitness::Fit), None);
+    assert_eq!(pick(&client, |_| Fitness::Fit), None);
     assert!(sequencer.is_idle());
 }
 
@@ -102,11 +122,12 @@ fn a_touch_may_be_stored_if_its_seal_cannot_be_sent() {
     let (mut unsent, mut client) = (client(touch.clone()), client(touch));
     round(&mut client, &mut sequencer, stored());
     assert_eq!(client.result(), None, "a key in doubt needs a seal");
-    for (client, may_be_stored) in [(&mut unsent, false), (&mut client, true)] {
-        client.give_up(Code::Unavailable.error("no node is serving"));
-        let error = client.result().unwrap().unwrap_err();
+    for (client, may_be_stored) in [(&mut client, true), (&mut unsent, false)] {
+        let error = round_without_nodes(client, &mut sequencer);
+        assert_eq!(error.code, Code::Unavailable);
         assert_eq!(error.may_be_stored, may_be_stored);
     }
+    assert!(sequencer.is_idle());
 }
 
 #[test]
@@ -116,11 +137,52 @@ fn a_conditional_write_waits_for_a_put_and_a_get_does_not() {
         client(put()),
         client(put().with_condition(Condition::Exists)),
     );
-    assert!(first.try_turn(&mut sequencer));
+    assert_eq!(next(&mut first, &mut sequencer, "put"), Next::Wait);
     assert!(!second.try_turn(&mut sequencer));
-    assert_eq!(second.await_turn(&mut sequencer, "second"), None);
-    assert!(client(Request::get(key())).try_turn(&mut sequencer));
-    assert_eq!(first.end_turn(&mut sequencer), ["second"]);
-    assert!(second.end_turn(&mut sequencer).is_empty());
-    assert!(sequencer.is_idle());
+    assert_eq!(next(&mut second, &mut sequencer, "conditional"), Next::Wait);
+    let mut get = client(Request::get(key()));
+    assert_eq!(next(&mut get, &mut sequencer, "get"), Next::Wait);
+    let ready = [(); 3].map(|()| sequencer.pop_ready());
+    assert_eq!(ready, [Some("put"), Some("get"), None]);
+
+    assert_eq!(next(&mut first, &mut sequencer, "put"), Next::SaveEpoch(1));
+    assert!(matches!(
+        next(&mut first, &mut sequencer, "put"),
+        Next::Send { .. }
+    ));
+    first.handle_reply(&mut sequencer, stored());
+    assert!(matches!(
+        next(&mut first, &mut sequencer, "put"),
+        Next::Done(Ok(_))
+    ));
+    assert_eq!(sequencer.pop_ready(), Some("conditional"));
+}
+
+#[test]
+fn a_write_is_sent_only_once_its_epoch_is_saved() {
+    let mut sequencer = Sequencer::default();
+    let mut steps = |client: &mut Client, epoch| {
+        sequencer.begin_epoch(epoch);
+        next(client, &mut sequencer, ())
+    };
+    let mut clients = [put(), put(), put(), Request::get(key())].map(client);
+    for client in &mut clients {
+        assert_eq!(steps(client, 5), Next::Wait);
+    }
+    let [first, second, third, get] = &mut clients;
+    assert!(matches!(steps(get, 5), Next::Send { .. }));
+    assert_eq!(steps(first, 5), Next::SaveEpoch(5));
+    assert_eq!(
+        steps(second, 5),
+        Next::SaveEpoch(5),
+        "the first has not saved it yet"
+    );
+    assert_eq!(
+        steps(first, 6),
+        Next::SaveEpoch(6),
+        "it has risen meanwhile"
+    );
+    for client in [first, second, third] {
+        assert!(matches!(steps(client, 6), Next::Send { .. }));
+    }
 }
