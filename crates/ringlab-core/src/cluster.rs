@@ -39,9 +39,10 @@ pub use self::plain::Record;
 pub use self::requests::Route;
 use crate::ring::NodeId;
 use crate::ring::hash_ring::HashRing;
+use crate::store::model::settings::Settings;
 use crate::store::protocol::layout::Placement;
 use crate::store::storage::disk::MemoryDisk;
-use crate::store::{Config, Node, Sequencer};
+use crate::store::{Node, Sequencer};
 
 /// A replicated key-value store whose nodes all run in memory, on the caller's thread.
 ///
@@ -93,7 +94,7 @@ pub struct Cluster {
     placement: Placement,
     /// The layout version of `placement`.
     version: u64,
-    config: Config,
+    settings: Settings,
     sequencer: Sequencer<()>,
     /// Whether every replica is known to have had every write.
     replicas_agree: bool,

@@ -47,7 +47,6 @@ use std::time::Duration;
 use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::{NodeId, NodeSpec, Ring};
 use ringlab_core::sorted::SortedMap;
-use ringlab_core::store::Config;
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::time::Instant;
@@ -62,7 +61,7 @@ use self::picture::Bins;
 use self::primaries::Primaries;
 use self::progress::Progress;
 pub use self::requests::ClientId;
-use self::settings::{LaterSettings, SettingsTracker};
+use self::settings::SettingsTracker;
 use self::takeover::Takeover;
 pub(crate) use self::trace::answer_to;
 use self::undo::{Direction, Undo};
@@ -98,8 +97,6 @@ pub struct Engine {
     /// The spec the cluster will match once the change in progress completes. Its writes are kept
     /// in `contents` instead.
     spec: Arc<ClusterSpec>,
-    /// The settings that a spec cannot hold.
-    later: LaterSettings,
     /// Number of times the cluster has been rebuilt.
     rebuilds: u32,
     /// Number of times the data has been replaced, which invalidates all causal contexts.
@@ -143,30 +140,23 @@ impl Engine {
     /// Builds the cluster described by `spec`. Its nodes start as the server's do, with a present-day
     /// [clock](Self::unix_millis). Takes O(points x replicas + keys of the bins).
     ///
-    /// `config` supplies the settings that are not a [`Setting`](protocol::Setting), and so cannot
-    /// be in `spec`. The caller must load or generate `keyspace` from `spec.keys`.
+    /// The caller must load or generate `keyspace` from `spec.keys`.
     ///
     /// # Errors
     ///
     /// Returns [`CommandError::Situation`] if the spec fails [`ClusterSpec::check`], or
     /// [`CommandError::Ring`] if its nodes do not form a valid ring.
-    pub fn new(
-        mut spec: ClusterSpec,
-        config: &Config,
-        keyspace: Arc<Keyspace>,
-    ) -> Result<Self, CommandError> {
-        let later = LaterSettings::of(config);
+    pub fn new(mut spec: ClusterSpec, keyspace: Arc<Keyspace>) -> Result<Self, CommandError> {
         spec.check().map_err(CommandError::Situation)?;
         let contents = Contents::new(keyspace, &std::mem::take(&mut spec.writes));
         let spec = Arc::new(spec);
         let ring = rebuild::build_ring(&spec).map_err(CommandError::Ring)?;
         let origin = rebuild::initial_state(&spec, &ring, &contents, contents.to_records());
-        let cluster = Cluster::running(origin, later.values(), Instant::ZERO, spec.seed);
+        let cluster = Cluster::running(origin, Instant::ZERO, spec.seed);
         Ok(Self {
             primaries: Primaries::count(&ring, &contents),
             bins: Bins::new(&ring),
             spec,
-            later,
             rebuilds: 0,
             data_generation: 0,
             client_names: requests::user_names(),

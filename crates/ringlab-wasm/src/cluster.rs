@@ -8,7 +8,6 @@ mod test_run;
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::Parameter;
 use ringlab_core::store::model::pair::{Key, VALUE_BYTES_MAX};
 use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::protocol::Options as RequestOptions;
@@ -23,7 +22,7 @@ use serde::Serialize;
 use wasm_bindgen::prelude::*;
 
 pub use self::options::NewNodes;
-use self::options::{AllSettings, Options, ScenarioResult};
+use self::options::{Options, ScenarioResult};
 pub use self::test_run::TestRun;
 use crate::errors::{error, key_error};
 use crate::keyspace::Keyspace;
@@ -58,17 +57,16 @@ impl Cluster {
         keys: &Keyspace,
         like_server: bool,
     ) -> Result<Self, JsValue> {
-        let settings = AllSettings::parse(&names, &values)?;
-        let config = settings.later_config()?;
+        let settings = options::settings(&names, &values)?;
         let defaults = like_server.then_some((Setting::AntiEntropy, 1));
         let options = Options {
             seed,
             virtual_nodes,
             nodes,
-            settings: defaults.into_iter().chain(settings.level_1).collect(),
+            settings: defaults.into_iter().chain(settings).collect(),
         };
         let spec = options.into_spec(keys.keys.len().into())?;
-        Self::with_engine(Engine::new(spec, &config, keys.keys.clone()))
+        Self::with_engine(Engine::new(spec, keys.keys.clone()))
     }
 
     /// Returns a number for the client with this name, for use in requests.
@@ -134,13 +132,7 @@ impl Cluster {
     ///
     /// Fails if a setting is unknown or its value is invalid.
     pub fn set(&mut self, names: Vec<String>, values: Vec<String>) -> Result<(), JsValue> {
-        let settings = AllSettings::parse(&names, &values)?;
-        self.handle(Command::Set(settings.level_1))?;
-        for (parameter, value) in settings.later {
-            let changed = self.engine.configure(parameter, value);
-            changed.map_err(|error| refused::setting(&error))?;
-        }
-        Ok(())
+        self.handle(Command::Set(options::settings(&names, &values)?))
     }
 
     /// Rebuilds the ring with `virtual_nodes` per unit of weight.
@@ -350,9 +342,7 @@ impl Cluster {
 #[must_use]
 #[wasm_bindgen(js_name = settingNames)]
 pub fn setting_names() -> Vec<String> {
-    Parameter::all()
-        .map(|parameter| parameter.to_string())
-        .collect()
+    Setting::ALL.map(|setting| setting.to_string()).into()
 }
 
 /// Runs a scenario script and reports the steps whose output differs from the expected text.

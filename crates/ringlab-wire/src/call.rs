@@ -7,8 +7,8 @@ use std::sync::Arc;
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
-use ringlab_core::store::model::config::{ConfigChange, VersionedConfig};
 use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::settings::{SettingsChange, VersionedSettings};
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::NodeState;
 use ringlab_core::store::protocol::layout::{Change, Layout, Lead, Placement, Stage};
@@ -48,7 +48,7 @@ pub enum AdminRequest {
     /// Cancels the change in progress.
     Cancel,
     /// Changes settings.
-    Settings(ConfigChange),
+    Settings(SettingsChange),
     /// Gives up a node's unrecoverable data.
     AcceptLoss(NodeId),
     /// Starts reclaiming a node's dead space.
@@ -159,7 +159,7 @@ pub struct PeerReport {
 pub struct NodeReport {
     pub state: NodeState,
     pub layout: Option<Layout>,
-    pub settings: VersionedConfig,
+    pub settings: VersionedSettings,
     pub has_deferred_change: bool,
     pub unsynced_version: u64,
     pub load: Load,

@@ -23,7 +23,7 @@ pub(crate) fn describe(action: &UndoAction) -> String {
         }
         &UndoAction::Set(setting, value) => format!(
             "Setting {} to {}",
-            setting.row().name,
+            setting.name(),
             value_text(setting, value)
         ),
         UndoAction::Configure => "Changing the settings".to_owned(),

@@ -1,7 +1,6 @@
 //! Formats the values of settings.
 
-use ringlab_core::store::model::config::Parameter;
-use ringlab_core::store::model::settings::Unit;
+use ringlab_core::store::model::settings::{Setting, Unit};
 
 /// Duration units in milliseconds, largest first.
 const DURATION_UNITS: [(u64, &str); 5] = [
@@ -22,8 +21,8 @@ const SIZE_UNITS: [(u64, &str); 4] = [
 /// Formats `value` in the largest unit that divides it, so that the text parses back to the same
 /// value.
 #[must_use]
-pub fn value_text(parameter: impl Into<Parameter>, value: u64) -> String {
-    let unit = parameter.into().unit();
+pub fn value_text(setting: Setting, value: u64) -> String {
+    let unit = setting.unit();
     let multiples: &[(u64, &str)] = match unit {
         Unit::Milliseconds => &DURATION_UNITS,
         Unit::Bytes => &SIZE_UNITS,

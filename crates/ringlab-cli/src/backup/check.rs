@@ -7,10 +7,9 @@ use anyhow::Result;
 use indicatif::ProgressBar;
 use ringlab_client::http::{Client, Method};
 use ringlab_client::{ImportResponse, SettingList};
-use ringlab_core::store::Config;
 use ringlab_core::store::api::{ApiResult, Code};
 use ringlab_core::store::backup::{Admission, Kind, Limits, Record, RepeatedKeys, at_line};
-use ringlab_core::store::model::config::Parameter;
+use ringlab_core::store::model::settings::{Setting, Settings};
 use ringlab_core::store::text::encode_key;
 
 use super::reader::{from_core, read_lines};
@@ -87,11 +86,11 @@ pub(super) fn fetch_limits(client: &Client) -> Result<Limits> {
         result => result?,
     };
     let mut values = Vec::new();
-    for setting in settings {
+    for entry in settings {
         // A later release may have more settings.
-        if let Ok(parameter) = Parameter::from_name(&setting.name) {
-            values.push((parameter, parameter.parse(&setting.value)?));
+        if let Ok(setting) = Setting::from_name(&entry.name) {
+            values.push((setting, setting.parse(&entry.value)?));
         }
     }
-    Ok(Limits::of(&Config::default().with(&values)?))
+    Ok(Limits::of(&Settings::default().with(&values)?))
 }

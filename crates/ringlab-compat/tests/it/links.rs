@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use ringlab::keyspace::KeyspaceBuilder;
 use ringlab::ring::NodeId;
-use ringlab::store::Parameter;
 use ringlab::time::Instant;
 use ringlab_sim::dataset::loading::Loader;
 use ringlab_sim::dataset::packed::{pack, unpack};
@@ -89,7 +88,7 @@ fn v4_link_replays_the_calls_and_the_failure_of_a_test() {
 fn v5_link_keeps_a_setting_above_level_1() {
     let link = Link::from_fragment(include_str!("../../fixtures/link-v5/link.txt").trim_end());
     let mut lab = Lab::open(link.unwrap(), Arc::new(KeyspaceBuilder::new(0).finish())).unwrap();
-    let limit = |lab: &Lab| lab.engine().config().get(Parameter::SIBLING_BYTES_MAX);
+    let limit = |lab: &Lab| lab.engine().settings().sibling_bytes_max;
     assert_eq!(limit(&lab), 2 << 20);
     lab.frame(&Watch::default());
     assert_eq!(limit(&lab), 1 << 10);

@@ -12,11 +12,11 @@ use crate::kv::{Code, Result};
 use crate::ring::NodeId;
 use crate::ring::hash_ring::{HashRing, HashRingBuilder, Node};
 use crate::store::api::{ApiError, ApiResult, Remedy};
-use crate::store::model::settings::Settings;
+use crate::store::model::settings::{Setting, SettingError, Settings};
 use crate::store::node::{NodeResources, StartOptions};
 use crate::store::protocol::layout::Layout;
 use crate::store::storage::disk::MemoryDisk;
-use crate::store::{self, Config, ConfigError, Parameter};
+use crate::store::{self};
 
 /// The server's defaults.
 const DEFAULTS: Settings = Settings {
@@ -86,7 +86,7 @@ impl ClusterBuilder {
     }
 
     /// Sets any setting as `ringlab serve --set` does, such as `strictness` to `sloppy`, or
-    /// `value-bytes-max` to `64 KiB`. The constants of [`Parameter`] list them.
+    /// `value-bytes-max` to `64 KiB`. The variants of [`Setting`] list them.
     pub fn setting(mut self, name: &str, value: impl ToString) -> Self {
         self.settings.push((name.to_owned(), value.to_string()));
         self
@@ -124,17 +124,17 @@ impl ClusterBuilder {
     /// store keys.
     pub fn build(self) -> Result<Cluster> {
         let start = self.start_time.map_or(Ok(START), since_1970)?;
-        let config = configure(&self.settings).map_err(explain)?;
+        let settings = configure(&self.settings).map_err(explain)?;
         let ring = self.ring.build().map_err(ApiError::from)?;
         check_size(&ring)?;
-        Ok(Cluster::start(ring, config, start)?)
+        Ok(Cluster::start(ring, settings, start)?)
     }
 }
 
 impl Cluster {
     /// Starts the nodes of `ring` with empty disks, at the time `start` since 1970.
-    pub(super) fn start(ring: HashRing, config: Config, start: Duration) -> ApiResult<Self> {
-        let sizes = config.settings().quorum_config();
+    pub(super) fn start(ring: HashRing, settings: Settings, start: Duration) -> ApiResult<Self> {
+        let sizes = settings.quorum_config();
         let layout = Layout::settled(1, Arc::new(ring.ring().clone()), sizes);
         let mut cluster = Self {
             driver: Driver::default(),
@@ -143,7 +143,7 @@ impl Cluster {
             previous_ring: None,
             placement: layout.placement().clone(),
             version: layout.stage().version,
-            config,
+            settings,
             route: Route::EMPTY,
             sequencer: Default::default(),
             replicas_agree: false,
@@ -175,12 +175,10 @@ impl Cluster {
 
     /// Creates a founder's disk, and opens it as any later start does.
     fn found(&mut self, id: NodeId, layout: Layout) -> ApiResult<store::Node> {
-        let mut options = self.start_options(id);
-        let value = |parameter| (parameter, self.config.get(parameter));
-        options.settings = Parameter::all().map(value).collect();
+        let options = self.start_options(id);
         let node = store::Node::create(
             &options,
-            DEFAULTS,
+            self.settings,
             layout,
             NodeResources::new(MemoryDisk::default()),
         )
@@ -206,29 +204,28 @@ fn since_1970(start_time: SystemTime) -> ApiResult<Duration> {
         .ok_or_else(invalid)
 }
 
-fn configure(settings: &[(String, String)]) -> Result<Config, ConfigError> {
-    let defaults = Config::from(DEFAULTS);
+fn configure(settings: &[(String, String)]) -> Result<Settings, SettingError> {
     let mut values = Vec::new();
     for (name, text) in settings {
-        let parameter = Parameter::from_name(name)?;
-        values.push((parameter, parameter.parse(text)?));
+        let setting = Setting::from_name(name)?;
+        values.push((setting, setting.parse(text)?));
     }
-    let n = values.iter().rfind(|value| value.0 == Parameter::N);
-    let n = n.map_or(defaults.get(Parameter::N), |&(_, n)| n);
+    let n = values.iter().rfind(|value| value.0 == Setting::N);
+    let n = n.map_or(DEFAULTS.get(Setting::N), |&(_, n)| n);
     // Later values override these. N comes first, so that it gets the blame if it is invalid.
     let majority = n / 2 + 1;
     let quorums = [
-        (Parameter::N, n),
-        (Parameter::R, majority),
-        (Parameter::W, majority),
+        (Setting::N, n),
+        (Setting::R, majority),
+        (Setting::W, majority),
     ];
-    defaults.with(&[&quorums, &values[..]].concat())
+    DEFAULTS.with(&[&quorums, &values[..]].concat())
 }
 
-fn explain(error: ConfigError) -> ApiError {
-    if !matches!(error, ConfigError::Unknown { .. }) {
+fn explain(error: SettingError) -> ApiError {
+    if !matches!(error, SettingError::Unknown { .. }) {
         return ApiError::bad_request(error);
     }
-    let names = Vec::from_iter(Parameter::all().map(Parameter::name)).join(", ");
+    let names = Setting::ALL.map(Setting::name).join(", ");
     ApiError::bad_request(format!("{error}; the settings are {names}"))
 }

@@ -79,7 +79,7 @@ impl Cluster {
         for key in &Vec::from_iter(self.changes.keys.iter().cloned()) {
             let mut record = self.merge_copies(key);
             record.expire(self.unix_millis());
-            if self.config.settings().merge == Merge::LastWriterWins {
+            if self.settings.merge == Merge::LastWriterWins {
                 record = record.last_writer_wins();
             }
             let mut saved = None;

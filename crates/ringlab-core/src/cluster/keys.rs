@@ -261,7 +261,7 @@ impl Cluster {
 
     /// Carries out a put or a delete, and returns the key's record.
     pub(super) fn write(&mut self, request: Request) -> ApiResult<Siblings> {
-        if self.config.settings().merge == Merge::LastWriterWins {
+        if self.settings.merge == Merge::LastWriterWins {
             // The clock decides which write is the last, so no two may share an instant.
             self.driver.run_for(Duration::from_millis(1));
         }
@@ -358,7 +358,7 @@ impl Cluster {
     pub(super) fn presentation(&self) -> Presentation {
         Presentation {
             deployment: DEPLOYMENT,
-            merge: self.config.settings().merge,
+            merge: self.settings.merge,
             unix_millis: self.unix_millis(),
         }
     }

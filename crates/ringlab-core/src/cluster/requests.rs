@@ -85,7 +85,7 @@ impl Cluster {
         self.driver.run_for(Duration::ZERO);
         // Even an answered request may wait for a timer, as a sloppy write does before it leaves a hint.
         // Its read and its write each have the coordinator's deadline.
-        let end = self.driver.now() + 3 * self.config.settings().request_deadline;
+        let end = self.driver.now() + 3 * self.settings.request_deadline;
         while self.driver.nodes()[&coordinator].requests_in_flight() > 0
             && self.fire_next_timer(coordinator, end)
         {

@@ -7,9 +7,8 @@
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, TokenRange};
 use crate::sorted::{self, SortedMap};
-use crate::store::model::config::Config;
 use crate::store::model::quorum::{Quorum, QuorumConfig, State};
-use crate::store::model::settings::Strictness;
+use crate::store::model::settings::{Settings, Strictness};
 use crate::store::protocol::layout::{Layout, Step};
 use crate::store::storage::RangeSet;
 
@@ -83,15 +82,15 @@ impl Health {
     ///
     /// ```
     /// # use ringlab_core as ringlab;
-    /// use ringlab::store::Config;
+    /// use ringlab::store::model::settings::Settings;
     /// use ringlab::store::health::{Health, NodeHealth};
     /// use ringlab::store::protocol::layout::Layout;
     /// use ringlab::{HashRing, ring::NodeId};
     ///
     /// let ring = HashRing::builder().nodes(["amber", "birch", "cedar"]).build()?.ring().clone();
-    /// let config = Config::default();
-    /// let layout = Layout::settled(1, ring.into(), config.settings().quorum_config());
-    /// let health = Health::assess(&layout, &config, |id| match id {
+    /// let settings = Settings::default();
+    /// let layout = Layout::settled(1, ring.into(), settings.quorum_config());
+    /// let health = Health::assess(&layout, &settings, |id| match id {
     ///     NodeId(0) => NodeHealth::default(),
     ///     _ => NodeHealth::up(),
     /// });
@@ -101,10 +100,10 @@ impl Health {
     #[must_use]
     pub fn assess(
         layout: &Layout,
-        config: &Config,
+        settings: &Settings,
         describe: impl Fn(NodeId) -> NodeHealth,
     ) -> Self {
-        let members = Members::new(layout, config, describe);
+        let members = Members::new(layout, settings, describe);
         let quorum = layout.placement().effective_quorum();
         let faulty = members.faulty_ranges();
         let select = |applies: &dyn Fn(&RangeHealth) -> bool| -> RangeSet {
@@ -178,7 +177,11 @@ struct Members<'a> {
 }
 
 impl<'a> Members<'a> {
-    fn new(layout: &'a Layout, config: &Config, describe: impl Fn(NodeId) -> NodeHealth) -> Self {
+    fn new(
+        layout: &'a Layout,
+        settings: &Settings,
+        describe: impl Fn(NodeId) -> NodeHealth,
+    ) -> Self {
         let (placement, other) = layout.writes();
         let others = other.into_iter().flat_map(|other| other.ring.nodes());
         let others = others.filter(|node| placement.ring.node(node.id).is_none());
@@ -199,7 +202,7 @@ impl<'a> Members<'a> {
                 change.before.ring.node(id).is_some() && change.after.ring.node(id).is_some()
             })
         };
-        let is_sloppy = config.settings().strictness == Strictness::Sloppy;
+        let is_sloppy = settings.strictness == Strictness::Sloppy;
         let fallbacks = nodes.iter().filter_map(|(&id, node)| {
             let is_on_ring = placement.ring.virtual_nodes_of(id) > 0;
             (is_sloppy && is_on_ring && stays(id) && node.is_up && node.has_layout).then_some(id)

@@ -27,8 +27,7 @@ use std::sync::Arc;
 use crate::ring::NodeId;
 use crate::store::coordinator::Coordinator;
 use crate::store::gossip::Gossip;
-use crate::store::model::config::{Config, VersionedConfig};
-use crate::store::model::settings::Epoch;
+use crate::store::model::settings::{Epoch, Settings, VersionedSettings};
 use crate::store::protocol::layout::{Layout, Stage};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{AppendId, Event, MembershipMessage, NodeState};
@@ -94,10 +93,10 @@ pub(crate) struct Context<'a, D> {
     pub(crate) coordinator: &'a mut Coordinator,
     /// Monitors the current members.
     pub(crate) gossip: &'a mut Gossip,
-    /// Sends `config` to members that may have missed it.
+    /// Sends `settings` to members that may have missed it.
     pub(crate) settings_broadcast: &'a mut SettingsBroadcast,
-    pub(crate) config: &'a Config,
-    /// The version of `config`.
+    pub(crate) settings: &'a Settings,
+    /// The version of `settings`.
     pub(crate) epoch: Epoch,
 }
 
@@ -251,22 +250,22 @@ impl MembershipState {
         cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
-        if !cx.config.settings().gossips {
+        if !cx.settings.gossips {
             return;
         }
         let Some(layout) = &self.layout else {
             return;
         };
-        let settings = &cx.config.settings().gossip;
+        let settings = &cx.settings.gossip;
         let nodes = self.members();
         let version = layout.stage().version;
         cx.gossip.set_members(version, nodes, settings, out);
     }
 
-    /// Returns `config` with N, R, W and the spread taken from the layout.
-    pub(crate) fn effective_config(&self, config: &Config) -> Config {
+    /// Returns `settings` with N, R, W and the spread taken from the layout.
+    pub(crate) fn effective_settings(&self, settings: &Settings) -> Settings {
         let quorum = self.layout().map(|layout| layout.placement().sizes);
-        config.with_quorum_config(quorum.unwrap_or(config.settings().quorum_config()))
+        settings.with_quorum_config(quorum.unwrap_or(settings.quorum_config()))
     }
 
     /// Sends the settings to every member, unless they have never been changed.
@@ -281,9 +280,9 @@ impl MembershipState {
         out: &mut Outbox<'_>,
     ) {
         if cx.epoch > Epoch::default() {
-            let settings = VersionedConfig {
+            let settings = VersionedSettings {
                 epoch: cx.epoch,
-                config: self.effective_config(cx.config),
+                settings: self.effective_settings(cx.settings),
             };
             cx.settings_broadcast.start(&settings, nodes, out);
         }

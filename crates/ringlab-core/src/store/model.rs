@@ -1,7 +1,6 @@
 //! The data model: keys, values, versions, quorums, settings and node health.
 
 pub mod condition;
-pub mod config;
 pub mod envelope;
 pub mod health;
 pub mod level;

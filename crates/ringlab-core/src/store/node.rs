@@ -35,10 +35,9 @@ use crate::store::coordinator::{ClusterView, Coordinator, Reply};
 use crate::store::gossip::Gossip;
 use crate::store::membership::settings_broadcast::SettingsBroadcast;
 use crate::store::membership::{Context, MembershipState};
-use crate::store::model::config::{Config, VersionedConfig};
 use crate::store::model::health::Health;
 use crate::store::model::level::{Level, PeerLevels};
-use crate::store::model::settings::Epoch;
+use crate::store::model::settings::{Epoch, Settings, VersionedSettings};
 use crate::store::protocol::layout::Layout;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Effect, Input, Message, NodeState, Random, Refusal, TimerId};
@@ -98,8 +97,8 @@ pub use crate::store::recovery::PossibleLoss;
 pub struct Node<D = MemoryDisk> {
     id: NodeId,
     /// The cluster settings. The layout overrides their N, R and W.
-    config: Config,
-    /// The version of `config`.
+    settings: Settings,
+    /// The version of `settings`.
     epoch: Epoch,
     /// The highest protocol level that this node uses.
     level: Level,
@@ -133,12 +132,12 @@ pub struct Node<D = MemoryDisk> {
 impl<D: Disk> Node<D> {
     fn new(
         options: &StartOptions,
-        adopted: VersionedConfig,
+        adopted: VersionedSettings,
         membership: MembershipState,
         mut replica: Replica<D>,
     ) -> Self {
-        let VersionedConfig { epoch, config } = adopted;
-        replica.configure(config.settings());
+        let VersionedSettings { epoch, settings } = adopted;
+        replica.configure(&settings);
         let mut gossip = Gossip::default();
         gossip.set_epoch(epoch);
         let mut recovery = Recovery::default();
@@ -149,7 +148,7 @@ impl<D: Disk> Node<D> {
         });
         Self {
             id: options.node,
-            config,
+            settings,
             epoch,
             level: options.level,
             peer_levels: SortedMap::new(),
@@ -318,7 +317,7 @@ impl<D: Disk> Node<D> {
             coordinator: &mut self.coordinator,
             gossip: &mut self.gossip,
             settings_broadcast: &mut self.settings_broadcast,
-            config: &self.config,
+            settings: &self.settings,
             epoch: self.epoch,
         };
         call(&mut self.membership, &mut cx)
@@ -366,7 +365,7 @@ impl<D: Disk> Node<D> {
                         may_have_missed_commit: self
                             .recovery
                             .may_have_missed_commit(layout.stage(), &self.replica),
-                        settings: self.config.settings(),
+                        settings: &self.settings,
                         unix_millis: self.expiry_clock(out.now),
                         health: &|node| health(&self.gossip, layout, self.id, node),
                     };

@@ -14,9 +14,8 @@ use std::collections::BTreeMap;
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
 use crate::store::api::{ApiResult, Content, Deployment, Entry, Presentation};
-use crate::store::model::config::Config;
 use crate::store::model::pair::Key;
-use crate::store::model::settings::Strictness;
+use crate::store::model::settings::{Settings, Strictness};
 use crate::store::model::version::{ClusterId, Siblings};
 use crate::store::node::{StartError, held_ranges};
 use crate::store::protocol::layout::Layout;
@@ -115,7 +114,7 @@ impl<'a, D: Disk> OfflineScan<'a, D> {
         }
         let settings = replicas.iter().filter_map(|replica| replica.settings);
         let latest = settings.max_by_key(|settings| settings.epoch);
-        let config = latest.map_or_else(Config::default, |latest| latest.config);
+        let settings = latest.map_or_else(Settings::default, |latest| latest.settings);
         let losses = replicas.iter().map(|replica| replica.possibly_lost.clone());
         let mut scan = Self {
             possibly_lost: RangeSet::in_at_least(1, losses),
@@ -123,7 +122,7 @@ impl<'a, D: Disk> OfflineScan<'a, D> {
             presentation: Presentation {
                 // Only contexts depend on this, and the entries have none.
                 deployment: Deployment::new(ClusterId::default(), false),
-                merge: config.settings().merge,
+                merge: settings.merge,
                 unix_millis,
             },
             needed: 1,
@@ -133,7 +132,7 @@ impl<'a, D: Disk> OfflineScan<'a, D> {
         };
         let layouts = scan.replicas.iter().filter_map(|r| r.layout.as_ref());
         if let Some(layout) = layouts.max_by_key(|layout| layout.stage()).cloned() {
-            scan.apply_layout(&layout, config.settings().strictness);
+            scan.apply_layout(&layout, settings.strictness);
         }
         Ok(scan)
     }

@@ -17,7 +17,7 @@ use crate::ring::hash::Token;
 use crate::ring::{NodeId, NodeSpec};
 use crate::sorted::collect_tree;
 use crate::store::health::{Health, NodeHealth};
-use crate::store::model::config::Config;
+use crate::store::model::settings::Settings;
 use crate::store::node::held_ranges;
 use crate::store::protocol::NodeState;
 use crate::store::protocol::layout::{Change, Layout, Lead, Placement, Step};
@@ -190,17 +190,17 @@ impl<R: NodeReport> ClusterState<R> {
 
     /// Assesses the cluster's health.
     #[must_use]
-    pub fn assess(&self, config: &Config) -> Health {
-        Health::assess(&self.layout, config, |id| self.node_health(id))
+    pub fn assess(&self, settings: &Settings) -> Health {
+        Health::assess(&self.layout, settings, |id| self.node_health(id))
     }
 
     /// Returns whether the replicas of `token` can serve reads and deletes, but some decline values.
     #[must_use]
-    pub fn lacks_only_space(&self, token: Token, config: &Config) -> bool {
+    pub fn lacks_only_space(&self, token: Token, settings: &Settings) -> bool {
         let replicas = self.layout.placement().replicas(token);
         let is_low = |&id| self.problem(id) == Some(Problem::LowOnSpace);
         replicas.iter().any(is_low) && {
-            let health = self.assess(config);
+            let health = self.assess(settings);
             !health.no_read_quorum.contains(token) && !health.no_write_quorum.contains(token)
         }
     }
@@ -211,7 +211,7 @@ impl<R: NodeReport> ClusterState<R> {
     pub fn at_risk(&self, placement: &Placement, lost: &[NodeId]) -> RangeSet {
         let layout = Layout::settled(0, placement.ring.clone(), placement.sizes);
         // No setting outside the layout affects the number of copies.
-        let health = Health::assess(&layout, &Config::default(), |id| {
+        let health = Health::assess(&layout, &Settings::default(), |id| {
             if lost.contains(&id) {
                 NodeHealth::default()
             } else {

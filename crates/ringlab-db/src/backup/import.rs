@@ -44,10 +44,12 @@ pub struct Import {
 impl Import {
     pub fn new(store: &Store, options: ImportOptions) -> Self {
         // A gateway has no settings.
-        let config = store.local_cluster().map(|cluster| cluster.config());
+        let settings = store
+            .local_cluster()
+            .map(|cluster| cluster.current_settings());
         Self {
             options,
-            limits: config.as_ref().map_or(Limits::HIGHEST, Limits::of),
+            limits: settings.as_ref().map_or(Limits::HIGHEST, Limits::of),
             reader: Reader::default(),
             repeated: RepeatedKeys::default(),
             batch: Vec::new(),

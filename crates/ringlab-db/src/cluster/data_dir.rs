@@ -22,6 +22,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::ClusterId;
 use ringlab_core::store::protocol::layout::Layout;
 use ringlab_disk::directory::Directory;
@@ -451,8 +452,8 @@ pub(super) fn check_unused(path: &Path) -> Result<(), Error> {
     Err(Error::data(path, problem))
 }
 
-fn founding_settings(config: &Config) -> Result<ringlab_core::store::Config, Error> {
-    super::settings::apply(super::settings::DEFAULT.into(), &config.settings)
+fn founding_settings(config: &Config) -> Result<Settings, Error> {
+    super::settings::apply(super::settings::DEFAULT, &config.settings)
         .map_err(|error| Error::Config(super::explain_setting(&error)))
 }
 

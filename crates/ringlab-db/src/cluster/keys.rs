@@ -137,7 +137,9 @@ impl Cluster {
                 if !may_be_stored
                     && request.command().kind() == RequestKind::Delete
                     && (client.last_round() == RequestKind::Get || is_conditional)
-                    && self.view().lacks_only_space(token, &self.config()) =>
+                    && self
+                        .view()
+                        .lacks_only_space(token, &self.current_settings()) =>
             {
                 api::no_space_to_copy(is_conditional)
             }

@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::ClusterId;
 use ringlab_core::store::node::{Identity, NodeResources, StartError, StartOptions};
 use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::store::storage::LsmSettings;
-use ringlab_core::store::{Config, Parameter};
 use ringlab_disk::directory::Directory;
 
 use super::checksum::{self, Stored};
@@ -43,12 +43,8 @@ impl NodeDir {
         &self.path
     }
 
-    pub(super) fn create(&self, config: Config, layout: Layout) -> Result<(), Error> {
-        let mut options = self.options();
-        options.settings = Parameter::all()
-            .map(|parameter| (parameter, config.get(parameter)))
-            .collect();
-        Node::create(&options, settings::DEFAULT, layout, self.resources(0)?)
+    pub(super) fn create(&self, settings: Settings, layout: Layout) -> Result<(), Error> {
+        Node::create(&self.options(), settings, layout, self.resources(0)?)
             .map(drop)
             .map_err(|error| Error::data(&self.path, error))
     }

@@ -77,7 +77,7 @@ impl Cluster {
         let fitness = |id| report(id).map_or_else(Default::default, |it| it.summary().fitness());
         let nodes = state.nodes.keys().copied();
         let id = client.pick_coordinator(state.layout.placement(), nodes, fitness)?;
-        let deadline = report(id)?.settings.config.settings().request_deadline;
+        let deadline = report(id)?.settings.settings.request_deadline;
         Some(Coordinator { id, deadline })
     }
 

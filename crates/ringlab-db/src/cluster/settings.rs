@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab_client::{SettingEntry, SettingList};
-use ringlab_core::store::model::settings::{Settings, Unit};
+use ringlab_core::store::AdminCommand;
+use ringlab_core::store::model::settings::{Setting, SettingError, Settings, SettingsChange, Unit};
 use ringlab_core::store::protocol::layout::{Change, ChangeError, MembershipChange, Placement};
-use ringlab_core::store::{AdminCommand, Config, ConfigChange, ConfigError, Parameter};
 use ringlab_wire::{AdminRequest, Response};
 
 use super::{Cluster, Progress};
@@ -20,32 +20,32 @@ pub(super) const DEFAULT: Settings = Settings {
     ..Settings::DEFAULT
 };
 
-pub fn parse_setting(name: &str, text: &str) -> Result<(Parameter, u64), ConfigError> {
-    let setting = Parameter::from_name(name)?;
+pub fn parse_setting(name: &str, text: &str) -> Result<(Setting, u64), SettingError> {
+    let setting = Setting::from_name(name)?;
     Ok((setting, setting.parse(text)?))
 }
 
-pub(super) fn apply(base: Config, values: &[(String, String)]) -> Result<Config, ConfigError> {
+pub(super) fn apply(base: Settings, values: &[(String, String)]) -> Result<Settings, SettingError> {
     let values = values.iter().map(|(name, text)| parse_setting(name, text));
     base.with(&values.collect::<Result<Vec<_>, _>>()?)
 }
 
 impl Cluster {
-    pub fn config(&self) -> Config {
-        self.view().config()
+    pub fn current_settings(&self) -> Settings {
+        self.view().settings()
     }
 
     pub fn settings(&self) -> SettingList {
-        let current = self.view().config();
-        let entries = Parameter::all().map(|parameter| entry(parameter, &current));
+        let current = self.view().settings();
+        let entries = Setting::ALL.map(|setting| entry(setting, &current));
         SettingList {
-            settings: entries.collect(),
+            settings: entries.into(),
         }
     }
 
     pub async fn change_settings(
         self: &Arc<Self>,
-        values: ConfigChange,
+        values: SettingsChange,
         wait: Duration,
     ) -> ApiResult<Progress> {
         match self.administer(AdminRequest::Settings(values)).await? {
@@ -59,16 +59,16 @@ impl Cluster {
     /// and placement if they start a membership change.
     pub(super) fn submit_settings(
         &self,
-        values: ConfigChange,
+        values: SettingsChange,
     ) -> ApiResult<Option<(u64, Placement)>> {
         let view = self.view();
-        let current = view.config();
+        let current = view.settings();
         let wanted = current.with(&values).map_err(ApiError::bad_request)?;
         if wanted == current {
             return Ok(None);
         }
-        let sizes = wanted.settings().quorum_config();
-        let changes_layout = sizes != current.settings().quorum_config();
+        let sizes = wanted.quorum_config();
+        let changes_layout = sizes != current.quorum_config();
         let ring = view.layout.reads().clone();
         let target = Placement { ring, sizes };
         let decider = view.decider(&[])?;
@@ -93,28 +93,32 @@ impl Cluster {
         view.check_unblocked(&view.down())?;
         self.submit(decider, AdminCommand::Configure(values))?;
         self.await_view("every running node to store the settings", |view| {
-            let is_wanted = |config: Config| config.with_quorum_config(sizes) == wanted;
+            let is_wanted = |settings: Settings| settings.with_quorum_config(sizes) == wanted;
             view.layout.stage().version >= version
-                && is_wanted(view.config())
+                && is_wanted(view.settings())
                 && view
                     .serving()
-                    .all(|(_, report)| is_wanted(report.settings.config))
+                    .all(|(_, report)| is_wanted(report.settings.settings))
         })?;
         Ok(changes_layout.then_some((version, target)))
     }
 }
 
-fn entry(parameter: Parameter, config: &Config) -> SettingEntry {
-    let format = |value| format_value(parameter.unit(), value);
+fn entry(setting: Setting, settings: &Settings) -> SettingEntry {
+    let format = |value| format_value(setting.unit(), value);
     SettingEntry {
-        name: parameter.name().to_owned(),
-        value: format(config.get(parameter)),
-        default: format(Config::from(DEFAULT).get(parameter)),
-        allowed: match parameter.unit() {
+        name: setting.name().to_owned(),
+        value: format(settings.get(setting)),
+        default: format(DEFAULT.get(setting)),
+        allowed: match setting.unit() {
             Unit::Choice(options) => options.join(", "),
-            _ => format!("{} to {}", format(parameter.min()), format(parameter.max())),
+            _ => format!(
+                "{} to {}",
+                format(setting.minimum()),
+                format(setting.maximum())
+            ),
         },
-        description: parameter.description().to_owned(),
+        description: setting.description().to_owned(),
     }
 }
 
@@ -130,11 +134,11 @@ fn format_value(unit: Unit, value: u64) -> String {
 }
 
 /// Explains an invalid setting, and lists the valid names after an unknown one.
-pub fn explain_setting(error: &ConfigError) -> String {
-    if !matches!(error, ConfigError::Unknown { .. }) {
+pub fn explain_setting(error: &SettingError) -> String {
+    if !matches!(error, SettingError::Unknown { .. }) {
         return error.to_string();
     }
-    let names: Vec<_> = Parameter::all().map(Parameter::name).collect();
+    let names = Setting::ALL.map(Setting::name);
     format!("{error}; the settings are {}", names.join(", "))
 }
 

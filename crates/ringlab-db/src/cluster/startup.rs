@@ -85,7 +85,7 @@ impl Cluster {
                 "the cluster keeps its {nodes} nodes; use `ringlab node` to change them"
             );
         }
-        if settings::apply(view.config(), &config.settings).ok() != Some(view.config()) {
+        if settings::apply(view.settings(), &config.settings).ok() != Some(view.settings()) {
             tracing::warn!("the cluster keeps its settings; use `ringlab settings` to change them");
         }
         tracing::info!(data = ?config.data, nodes, "opened the cluster");

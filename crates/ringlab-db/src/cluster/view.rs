@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 
 use ringlab_core::ring::{NodeId, TokenRange};
-use ringlab_core::store::Config;
 use ringlab_core::store::health::Health;
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::node::held_ranges;
@@ -39,10 +38,6 @@ impl View {
     }
 
     pub(super) fn settings(&self) -> Settings {
-        *self.config().settings()
-    }
-
-    pub(super) fn config(&self) -> Config {
         let members = self
             .reports
             .values()
@@ -50,8 +45,8 @@ impl View {
         let latest = members
             .map(|report| report.settings)
             .max_by_key(|settings| settings.epoch);
-        let config = latest.map_or(settings::DEFAULT.into(), |latest| latest.config);
-        config.with_quorum_config(self.layout.placement().sizes)
+        let latest = latest.map_or(settings::DEFAULT, |latest| latest.settings);
+        latest.with_quorum_config(self.layout.placement().sizes)
     }
 
     /// Extrapolates from the nodes that have all their data.
@@ -73,7 +68,7 @@ impl View {
     }
 
     pub(super) fn health(&self) -> Health {
-        self.assess(&self.config())
+        self.assess(&self.settings())
     }
 }
 

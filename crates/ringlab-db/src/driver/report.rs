@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::model::config::VersionedConfig;
+use ringlab_core::store::model::settings::VersionedSettings;
 use ringlab_core::store::protocol::NodeState;
 use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::store::storage::RangeSet;
@@ -28,7 +28,7 @@ pub(crate) struct Report {
     /// The layout as of the last sync.
     pub(crate) layout: Option<Layout>,
     /// The settings as of the last sync.
-    pub(crate) settings: VersionedConfig,
+    pub(crate) settings: VersionedSettings,
     pub(crate) has_deferred_change: bool,
     /// The layout version in memory, which may be ahead of `layout`.
     pub(crate) unsynced_version: u64,
@@ -71,7 +71,7 @@ impl Report {
         Self {
             state: NodeState::Joining,
             layout: None,
-            settings: VersionedConfig::default(),
+            settings: VersionedSettings::default(),
             has_deferred_change: false,
             unsynced_version: 0,
             load: Load::default(),

@@ -99,7 +99,7 @@ impl Reporter {
         if is_synced && !draft.is_disk_full && draft.failure.is_none() {
             draft.state = node.state();
             draft.layout = node.layout().cloned();
-            draft.settings = node.versioned_config();
+            draft.settings = node.versioned_settings();
             draft.has_deferred_change = node.deferred_change().is_some();
         }
         let is_member = |layout: &Layout| layout.last_settled().1.ring.node(node.id()).is_some();

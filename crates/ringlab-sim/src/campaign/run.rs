@@ -419,6 +419,7 @@ impl<'a> Run<'a> {
     }
 
     /// Delivers new settings directly to half or all of the nodes. The rest learn by gossip.
+    /// Delivers `values` directly to nodes, and lifts any limit that the trial has put on sibling bytes.
     fn push_settings(&mut self, values: &[(Setting, u64)], half: Recipients) {
         let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
         let recipients = match half {
@@ -426,7 +427,9 @@ impl<'a> Run<'a> {
             Recipients::All => nodes.len(),
         };
         // Values that conflict with the current settings are skipped.
-        let _ = self.cluster.push_settings(&nodes[..recipients], values);
+        let limit = Setting::SiblingBytesMax;
+        let values = [values, &[(limit, limit.default())]].concat();
+        let _ = self.cluster.push_settings(&nodes[..recipients], &values);
     }
 
     /// Advances the cluster to `until`, handling fault transitions and user timeouts on the way.

@@ -2,9 +2,9 @@
 //!
 //! Nodes adopt settings at different times, so checkers assume the worst case within these bounds.
 
-use ringlab_core::store::model::settings::{Setting, Settings, TABLE};
+use ringlab_core::store::model::settings::{Setting, Settings};
 
-/// The minimum and maximum of every setting, in the order of [`TABLE`].
+/// The minimum and maximum of every setting, in the order of [`Setting::ALL`].
 #[derive(Clone, Debug)]
 pub struct SettingsBounds(Vec<(u64, u64)>);
 
@@ -12,9 +12,8 @@ impl SettingsBounds {
     /// Creates bounds that contain only `settings`.
     #[must_use]
     pub fn new(settings: &Settings) -> Self {
-        let value = |setting| settings.get(setting);
-        let rows = TABLE.iter().map(|row| value(row.setting));
-        Self(rows.map(|value| (value, value)).collect())
+        let values = Setting::ALL.map(|setting| settings.get(setting));
+        Self(values.map(|value| (value, value)).into())
     }
 
     /// Widens the bounds to include `values`.
@@ -40,7 +39,7 @@ impl SettingsBounds {
     /// Returns whether a change to N, R, W or the spread was requested.
     #[must_use]
     pub fn changes_quorum(&self) -> bool {
-        let settings = TABLE.iter().map(|row| row.setting);
+        let settings = Setting::ALL.into_iter();
         let mut layout_settings = settings.filter(|setting| setting.is_layout_setting());
         layout_settings.any(|setting| self.min(setting) < self.max(setting))
     }

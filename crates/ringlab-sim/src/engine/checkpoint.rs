@@ -8,7 +8,6 @@ use ringlab_core::store::model::pair::Key;
 use super::Engine;
 use super::contents::{Contents, Written};
 use super::records::Records;
-use super::settings::LaterSettings;
 use super::undo::Direction;
 use crate::engine::protocol::{ClusterSpec, CommandError};
 
@@ -20,7 +19,6 @@ const DATASETS_MAX: usize = 2;
 pub(super) struct Checkpoint {
     /// A valid spec without writes.
     pub(super) spec: Arc<ClusterSpec>,
-    pub(super) later: LaterSettings,
     pub(super) data: Data,
 }
 
@@ -54,7 +52,6 @@ impl Engine {
     pub(super) fn checkpoint(&self) -> Checkpoint {
         Checkpoint {
             spec: self.spec.clone(),
-            later: self.later.clone(),
             data: Data::Same,
         }
     }

@@ -105,7 +105,7 @@ impl Engine {
 
     /// Assesses the cluster by the nodes' actual conditions, whatever gossip has detected.
     pub(crate) fn health(&self) -> Health {
-        Health::assess(self.layout(), &self.config(), |id| self.node_health(id))
+        Health::assess(self.layout(), &self.settings(), |id| self.node_health(id))
     }
 
     /// Returns a node's name, or its number if it is long gone. O(nodes).

@@ -32,7 +32,7 @@ pub use self::trace::{Answer, Step, StepKind, Trace};
 pub use super::COORDINATOR;
 pub use ringlab_core::store::model::health::Health;
 pub use ringlab_core::store::model::quorum::Fallback;
-pub use ringlab_core::store::model::settings::{Setting, SettingError, TABLE, Unit};
+pub use ringlab_core::store::model::settings::{Setting, SettingError, Unit};
 pub use ringlab_core::store::protocol::{NodeState, Phase, Refusal as NotTried};
 
 pub use crate::spec::{

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::{NodeSpec, Ring, RingError, Weight, Zone};
+use ringlab_core::store::model::settings::Setting;
 
 use super::checkpoint::{Checkpoint, Data};
 use super::contents::Contents;
@@ -40,6 +41,13 @@ impl Engine {
         if spec.keys != self.spec.keys {
             return Err(CommandError::OtherKeys);
         }
+        // A link holds this setting apart from its specs, so it lasts unless `spec` has its own.
+        let limit = Setting::SiblingBytesMax;
+        if let Some(&value) = self.spec.settings.chosen.get(&limit)
+            && !spec.settings.chosen.contains_key(&limit)
+        {
+            spec.settings.chosen.insert(limit, value);
+        }
         spec.check().map_err(CommandError::Situation)?;
         // A spec has one value per key, so the stored records say more than the same writes do.
         let writes = std::mem::take(&mut spec.writes);
@@ -56,7 +64,6 @@ impl Engine {
         let before = self.restore(Checkpoint {
             spec: Arc::new(spec),
             data,
-            ..self.checkpoint()
         })?;
         self.faults = Faults::default();
         self.undo.record(action, before);
@@ -83,7 +90,6 @@ impl Engine {
         let before = self.restore(Checkpoint {
             spec: Arc::new(spec),
             data,
-            ..self.checkpoint()
         })?;
         self.reapply_faults();
         self.undo.record(action, before);
@@ -96,9 +102,8 @@ impl Engine {
     ///
     /// Queued changes are kept unless the nodes differ. On error the engine is unchanged.
     pub(super) fn restore(&mut self, state: Checkpoint) -> Result<Checkpoint, CommandError> {
-        let Checkpoint { spec, later, data } = state;
+        let Checkpoint { spec, data } = state;
         let ring = build_ring(&spec).map_err(CommandError::Ring)?;
-        let later = std::mem::replace(&mut self.later, later);
         let data = self.replace_cluster(&spec, &ring, data);
         self.settings_tracker = SettingsTracker::new(&self.cluster);
         self.primaries = Primaries::count(&ring, &self.contents);
@@ -115,7 +120,7 @@ impl Engine {
         self.flights.clear();
         self.bump_all_revisions();
         let spec = std::mem::replace(&mut self.spec, spec);
-        Ok(Checkpoint { spec, later, data })
+        Ok(Checkpoint { spec, data })
     }
 
     /// Moves the records, clients, time and history digest to a new cluster. Returns the inverse of
@@ -135,7 +140,7 @@ impl Engine {
         self.rebuilds += 1;
         let seed = spec.seed ^ u64::from(self.rebuilds) << u32::BITS;
         let origin = initial_state(spec, ring, &self.contents, records);
-        let mut successor = self.cluster.successor(origin, self.later.values(), seed);
+        let mut successor = self.cluster.successor(origin, seed);
         successor.destroy_rows(&self.contents.losses.destroyed_rows());
         let mut clients = std::mem::replace(&mut self.cluster, successor).into_clients();
         if matches!(inverse, Data::All(_)) {

@@ -2,59 +2,24 @@
 
 use std::sync::Arc;
 
-use ringlab_core::store::model::settings::Setting;
+use ringlab_core::store::model::settings::{self, Setting};
 use ringlab_core::store::protocol::layout::{Layout, Step};
-use ringlab_core::store::{AdminCommand, Config, ConfigError, Parameter};
 
 use super::checkpoint::{Checkpoint, Data};
 use super::membership::{has_layout_setting, undo_action};
 use super::{COORDINATOR, Engine};
 use crate::engine::protocol::{
-    ClusterSpec, Command, CommandError, CurrentSetting, CurrentSettings, Settings, UndoAction,
+    ClusterSpec, CommandError, CurrentSetting, CurrentSettings, Settings,
 };
 use crate::world::cluster::{Cluster, Node};
-
-/// The value of each setting that was added after [`Setting`] was frozen.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct LaterSettings(Arc<[(Parameter, u64)]>);
 
 /// The coordinator's current settings, and when each last changed.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SettingsTracker {
     layout: u64,
     epoch: u64,
-    /// In the order of [`Parameter::all`].
-    all: Vec<SettingInUse>,
-}
-
-/// The value of a setting on the coordinator.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct SettingInUse {
-    pub(crate) parameter: Parameter,
-    pub(crate) value: u64,
-    /// As in [`CurrentSetting::since`].
-    pub(crate) since: u64,
-}
-
-impl LaterSettings {
-    pub(super) fn of(config: &Config) -> Self {
-        let later = Parameter::all().filter(|parameter| parameter.setting().is_none());
-        Self(
-            later
-                .map(|parameter| (parameter, config.get(parameter)))
-                .collect(),
-        )
-    }
-
-    pub(super) fn values(&self) -> &[(Parameter, u64)] {
-        &self.0
-    }
-}
-
-impl Default for LaterSettings {
-    fn default() -> Self {
-        Self::of(&Config::default())
-    }
+    /// In the order of [`Setting::ALL`].
+    all: Vec<CurrentSetting>,
 }
 
 impl SettingsTracker {
@@ -70,22 +35,23 @@ impl SettingsTracker {
         let Some(coordinator) = cluster.node(COORDINATOR) else {
             return;
         };
-        let config = coordinator.versioned_config().config;
+        let settings = coordinator.settings();
         self.epoch = coordinator.epoch().number;
         self.layout = coordinator.layout().map_or(0, read_version);
-        for (index, parameter) in Parameter::all().enumerate() {
-            let value = config.get(parameter);
+        for (index, setting) in Setting::ALL.into_iter().enumerate() {
+            let value = settings.get(setting);
             match self.all.get_mut(index) {
                 Some(entry) if entry.value == value => {}
                 Some(entry) => {
                     entry.value = value;
-                    entry.since = match parameter.setting() {
-                        Some(setting) if setting.is_layout_setting() => self.layout,
-                        _ => self.epoch,
+                    entry.since = if setting.is_layout_setting() {
+                        self.layout
+                    } else {
+                        self.epoch
                     };
                 }
-                None => self.all.push(SettingInUse {
-                    parameter,
+                None => self.all.push(CurrentSetting {
+                    setting,
                     value,
                     since: 0,
                 }),
@@ -97,33 +63,13 @@ impl SettingsTracker {
 impl Engine {
     /// Returns the settings that the cluster has once the change in progress completes.
     #[must_use]
-    pub fn config(&self) -> Config {
-        let settings = self.spec.settings.store().ok().map(Config::from);
-        let config = settings.and_then(|config| config.with(self.later.values()).ok());
-        config.unwrap_or_else(|| unreachable!("the settings were validated"))
-    }
-
-    /// Changes any one setting. For a [`Setting`], this is the same as
-    /// passing [`Command::Set`] to [`handle`](Self::handle), and a rejection is reported that way.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the value is invalid.
-    pub fn configure(&mut self, parameter: Parameter, value: u64) -> Result<(), ConfigError> {
-        if let Some(setting) = parameter.setting() {
-            self.handle(Command::Set(vec![(setting, value)]));
-            return Ok(());
-        }
-        let later = LaterSettings::of(&self.config().with(&[(parameter, value)])?);
-        if later != self.later {
-            self.undo.record(UndoAction::Configure, self.checkpoint());
-            self.broadcast_later(later);
-        }
-        Ok(())
+    pub fn settings(&self) -> settings::Settings {
+        let settings = self.spec.settings.store();
+        settings.unwrap_or_else(|_| unreachable!("the settings were validated"))
     }
 
     /// Returns the coordinator's value of every setting.
-    pub(crate) fn settings_in_use(&self) -> &[SettingInUse] {
+    pub(crate) fn settings_in_use(&self) -> &[CurrentSetting] {
         &self.settings_tracker.all
     }
 
@@ -153,19 +99,12 @@ impl Engine {
     /// Returns the current settings and how many nodes have them, in O(nodes log nodes).
     pub(super) fn current_settings(&self) -> CurrentSettings {
         let (up_to_date, nodes) = self.settings_adoption();
-        let all = self.settings_in_use().iter().filter_map(|entry| {
-            Some(CurrentSetting {
-                setting: entry.parameter.setting()?,
-                value: entry.value,
-                since: entry.since,
-            })
-        });
         CurrentSettings {
             epoch: self.settings_tracker.epoch,
             taken: up_to_date,
             nodes,
             layout: self.settings_tracker.layout,
-            all: all.collect(),
+            all: self.settings_in_use().to_vec(),
         }
     }
 
@@ -202,19 +141,8 @@ impl Engine {
             && !has_layout_setting(&changes);
         if can_restore {
             self.broadcast_settings(target.clone());
-            self.broadcast_later(state.later.clone());
         }
         can_restore
-    }
-
-    fn broadcast_later(&mut self, later: LaterSettings) {
-        if later != self.later {
-            let command = AdminCommand::Configure(later.0.clone());
-            self.cluster.command(COORDINATOR, command);
-            self.settings_tracker.refresh(&self.cluster);
-            self.later = later;
-            self.revisions.settings += 1;
-        }
     }
 
     fn broadcast_settings(&mut self, settings: Settings) {

@@ -57,7 +57,7 @@ fn engine() -> Engine {
 }
 
 fn engine_with(spec: ClusterSpec, keys: u32) -> Engine {
-    Engine::new(spec, &Config::default(), keyspace(keys)).unwrap()
+    Engine::new(spec, keyspace(keys)).unwrap()
 }
 
 /// Takes a snapshot with all sections.
@@ -200,7 +200,7 @@ fn busy_run(seed: u64) -> Snapshot {
         keys: own_keys(KEYS),
         ..ClusterSpec::fresh(seed)
     };
-    let mut engine = Engine::new(spec, &Default::default(), keyspace(KEYS)).unwrap();
+    let mut engine = Engine::new(spec, keyspace(KEYS)).unwrap();
     let millisecond = Duration::from_millis(1);
     let commands = [
         add(1),

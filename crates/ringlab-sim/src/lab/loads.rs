@@ -132,7 +132,7 @@ impl Lab {
     pub(super) fn clear_history(&mut self) {
         let link = Link {
             workload: self.timeline.run.workload(),
-            ..Link::new(self.engine().full_spec()).with_config(&self.engine().config())
+            ..Link::new(self.engine().full_spec())
         };
         if let Some(timeline) = self.new_timeline(link, self.engine().keyspace().clone()) {
             self.exchange(Shelved {

@@ -23,9 +23,10 @@ use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::protocol::Record;
 use ringlab_core::store::protocol::contents::{Message, Probe};
-use ringlab_core::store::{Event, Outcome, Parameter, RequestId};
+use ringlab_core::store::{Event, Outcome, RequestId};
 use ringlab_core::time::Instant;
 
 use self::activity::Activity;
@@ -283,14 +284,8 @@ impl Run {
             }
             Action::Release => self.engine.cluster_mut().release_all(),
             Action::Set(ref name, value) => {
-                let parameter = Parameter::from_name(name).map_err(LabError::from)?;
-                match parameter.setting() {
-                    Some(setting) => self.command(&Command::Set(vec![(setting, value)]))?,
-                    None => self
-                        .engine
-                        .configure(parameter, value)
-                        .map_err(LabError::from)?,
-                }
+                let setting = Setting::from_name(name).map_err(LabError::from)?;
+                self.command(&Command::Set(vec![(setting, value)]))?;
             }
             Action::Call(ref call) => self.application.send(call, self.engine.now()),
             Action::Fail(ref failure) => self.application.record_failure(failure, &self.engine),

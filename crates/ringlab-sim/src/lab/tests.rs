@@ -22,7 +22,6 @@ mod user_keys;
 use ringlab_core::keyspace::KeyspaceBuilder;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::token;
-use ringlab_core::store::{Config, Parameter};
 use ringlab_core::time::Instant;
 
 use super::protocol::*;

@@ -45,9 +45,7 @@ pub(super) struct Timeline {
 impl Timeline {
     /// Creates a timeline at time zero, with the link's actions ahead of it.
     pub(super) fn new(mut link: Link, keyspace: Arc<Keyspace>) -> Result<Self, CommandError> {
-        // The engine reports an invalid spec, and `Link::check` any other invalid setting.
-        let config = link.config().unwrap_or_default();
-        let engine = Engine::new(link.spec.clone(), &config, keyspace)?;
+        let engine = Engine::new(link.spec.clone(), keyspace)?;
         let run = Run::new(engine, link.workload, link.spec.seed);
         let branch = Branch::original(std::mem::take(&mut link.actions), link.at);
         Ok(Self {

@@ -293,9 +293,9 @@ fn ownership((before, ring): (Option<&Ring>, &Ring)) -> Ownership {
 }
 
 fn settings(engine: &Engine) -> Vec<SettingState> {
-    let requested = engine.config();
+    let requested = engine.settings();
     let states = engine.settings_in_use().iter().map(|entry| SettingState {
-        requested: requested.get(entry.parameter),
+        requested: requested.get(entry.setting),
         value: entry.value,
         since: entry.since,
     });

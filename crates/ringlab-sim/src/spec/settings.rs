@@ -3,7 +3,7 @@
 use ringlab_core::ring::{Replication, Spread};
 use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::model::quorum::QuorumConfig;
-use ringlab_core::store::model::settings::{self, Setting, SettingError, TABLE};
+use ringlab_core::store::model::settings::{self, Setting, SettingError};
 use serde::{Deserialize, Serialize};
 
 use super::{SpecError, VIRTUAL_NODES, VIRTUAL_NODES_MAX, check_range};
@@ -33,11 +33,16 @@ impl Default for Settings {
 }
 
 impl Settings {
+    /// Replaces all store settings with those of `store`.
+    pub fn set_store(&mut self, store: &settings::Settings) {
+        self.chosen = overrides(store);
+    }
+
     /// Returns the value of a store setting in its unit, in O(log settings).
     #[must_use]
     pub fn get(&self, setting: Setting) -> u64 {
         let overridden = self.chosen.get(&setting).copied();
-        overridden.unwrap_or_else(|| setting.row().default())
+        overridden.unwrap_or_else(|| setting.default())
     }
 
     /// Returns a copy with all of `values` applied together.
@@ -56,7 +61,7 @@ impl Settings {
     /// Returns the store settings that differ in `next`, with their new values.
     #[must_use]
     pub fn changes_to(&self, next: &Self) -> Vec<(Setting, u64)> {
-        let settings = TABLE.iter().map(|row| row.setting);
+        let settings = Setting::ALL.into_iter();
         let changed = settings.filter(|&setting| self.get(setting) != next.get(setting));
         changed
             .map(|setting| (setting, next.get(setting)))
@@ -116,9 +121,9 @@ impl Settings {
 
 /// Returns the settings that differ from their defaults.
 fn overrides(store: &settings::Settings) -> SortedMap<Setting, u64> {
-    let all = TABLE
-        .iter()
-        .map(|row| (row.setting, store.get(row.setting)));
-    all.filter(|&(setting, value)| value != setting.row().default())
+    let all = Setting::ALL
+        .into_iter()
+        .map(|setting| (setting, store.get(setting)));
+    all.filter(|&(setting, value)| value != setting.default())
         .collect()
 }

@@ -47,16 +47,16 @@ fn fragment_round_trip() {
             keys: 12,
         };
     });
-    let overrides = ringlab_core::store::model::settings::TABLE
-        .iter()
-        .map(|row| (row.setting, row.default()));
+    let overrides = Setting::ALL
+        .into_iter()
+        .map(|setting| (setting, setting.default()));
     let non_default = |(setting, value)| match setting {
         Setting::ProbeTimeout | Setting::HintLifetime | Setting::ValueBytesMax => {
             (setting, value - 1)
         }
         Setting::TombstoneGrace => (setting, value + 1),
         Setting::GossipInterval => (setting, 60_000),
-        setting => (setting, setting.row().most),
+        setting => (setting, setting.maximum()),
     };
     let overrides: Vec<_> = overrides.map(non_default).collect();
     let set = with(|spec| spec.settings = spec.settings.with(&overrides).unwrap());

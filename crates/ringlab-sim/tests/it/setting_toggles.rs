@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::model::settings::{AntiEntropy, Setting, TABLE};
+use ringlab_core::store::model::settings::{AntiEntropy, Setting};
 use ringlab_core::store::protocol::Outcome;
 
 use crate::harness::{Bug, Check, Node, Setup, TestCluster, for_each_seed};
@@ -67,6 +67,7 @@ impl Toggle {
             Setting::ClockPairs => ([2, 50], NONE),
             Setting::SiblingsMax => ([65_536, 100], NONE),
             Setting::ValueBytesMax => ([64, 1 << 20], NONE),
+            Setting::SiblingBytesMax => ([1 << 30, 8 << 20], NONE),
             Setting::HintsMax => ([2, 65_536], SLOPPY),
             Setting::HintBytesMax => ([16, 1 << 28], SLOPPY),
             Setting::HintsPerRound => ([1, 128], SLOPPY),
@@ -165,15 +166,24 @@ fn errors(cluster: &TestCluster) -> Vec<&Outcome> {
 #[test]
 #[ignore = "nightly: long campaign"]
 fn toggling_any_setting_causes_no_errors() {
-    for row in &TABLE {
-        let toggle = Toggle::new(row.setting);
-        assert_ne!(toggle.values[0], toggle.values[1], "{}", row.name);
+    for setting in Setting::ALL {
+        let toggle = Toggle::new(setting);
+        assert_ne!(toggle.values[0], toggle.values[1], "{}", setting.name());
         for_each_seed(1, |seed| {
-            println!("{}", row.name);
+            println!("{}", setting.name());
             let cluster = toggle.run(seed, Bug::None);
-            assert_eq!(errors(&cluster), Vec::<&Outcome>::new(), "{}", row.name);
+            assert_eq!(
+                errors(&cluster),
+                Vec::<&Outcome>::new(),
+                "{}",
+                setting.name()
+            );
             let completed = cluster.outcomes.len() as u64;
-            assert!(completed > 5 * CHANGES, "{}: {completed} answers", row.name);
+            assert!(
+                completed > 5 * CHANGES,
+                "{}: {completed} answers",
+                setting.name()
+            );
             cluster
         });
     }

@@ -6,7 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::model::settings::{Setting, TABLE};
+use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::protocol::Event;
 use ringlab_core::store::protocol::layout::{ChangeError, MembershipChange};
 
@@ -37,6 +37,7 @@ fn values(second: bool) -> Vec<(Setting, u64)> {
         Setting::ClockPairs => (50, 20),
         Setting::SiblingsMax => (100, 1_000),
         Setting::ValueBytesMax => (1 << 20, 1 << 10),
+        Setting::SiblingBytesMax => (1 << 30, 1 << 20),
         Setting::HintsMax => (65_536, 10),
         Setting::HintBytesMax => (1 << 28, 1 << 10),
         Setting::HintsPerRound => (128, 3),
@@ -50,7 +51,7 @@ fn values(second: bool) -> Vec<(Setting, u64)> {
         let (one, two) = values(setting);
         if second { two } else { one }
     };
-    let settings = TABLE.iter().map(|row| row.setting);
+    let settings = Setting::ALL.into_iter();
     settings.map(|setting| (setting, value(setting))).collect()
 }
 
@@ -73,7 +74,7 @@ fn changes_all_settings_under_load() {
             cluster.run_for(Duration::from_secs(1));
             for node in cluster.nodes() {
                 for &(setting, value) in &values {
-                    let name = setting.row().name;
+                    let name = setting.name();
                     assert_eq!(node.settings().get(setting), value, "{name} in {round}");
                 }
             }

@@ -35,12 +35,11 @@ export interface Settings {
   filterOneIn?: number;
   memtableBytes?: number | string;
   logSegmentBytes?: number | string;
+  siblingBytesMax?: number | string;
 }
 
 /** Every setting that a server has. */
-export interface ServerSettings extends Settings {
-  siblingBytesMax?: number | string;
-}
+export type ServerSettings = Settings;
 
 export interface ClusterOptions {
   /** The nodes, or how many; eight unless told. */
@@ -156,7 +155,7 @@ export interface Snapshot {
   /** Spans in milliseconds, sizes in bytes. */
   readonly settings: {
     readonly [Name in keyof Settings]-?: number extends Settings[Name] ? number : Exclude<Settings[Name], boolean>;
-  } & { readonly siblingBytesMax?: number };
+  };
   /** The last membership change. */
   readonly change:
     | {

@@ -2,7 +2,6 @@
 
 use ringlab_core::ring::{NodeId, NodeSpec, RingError, Weight, Zone};
 use ringlab_core::store::model::settings::{Setting, SettingError};
-use ringlab_core::store::{Config, Parameter};
 use ringlab_sim::engine::protocol::{self, ClusterSpec, KeySource};
 use ringlab_sim::scenario;
 use serde::Serialize;
@@ -130,37 +129,7 @@ pub(super) fn ring<T>(result: Result<T, RingError>) -> Result<T, JsValue> {
     result.map_err(|error| ring_error(&error))
 }
 
-/// Settings from JavaScript, by whether protocol level 1 has them.
-pub(super) struct AllSettings {
-    pub(super) level_1: Vec<(Setting, u64)>,
-    pub(super) later: Vec<(Parameter, u64)>,
-}
-
-impl AllSettings {
-    /// Parses parallel lists of names and values.
-    pub(super) fn parse(names: &[String], values: &[String]) -> Result<Self, JsValue> {
-        let known = Vec::from_iter(Parameter::all().filter(|known| known.setting().is_none()));
-        let (mut level_1, mut later) = (Vec::new(), Vec::new());
-        for (name, value) in names.iter().zip(values) {
-            match known.iter().find(|parameter| parameter.name() == name) {
-                Some(&parameter) => {
-                    let value = parameter.parse(value);
-                    later.push((parameter, value.map_err(|error| refused::setting(&error))?));
-                }
-                None => level_1.push(setting(name, value)?),
-            }
-        }
-        Ok(Self { level_1, later })
-    }
-
-    /// Returns the defaults with the later settings applied.
-    pub(super) fn later_config(&self) -> Result<Config, JsValue> {
-        let config = Config::default().with(&self.later);
-        config.map_err(|error| refused::setting(&error))
-    }
-}
-
-/// Parses parallel lists of the names and values of level 1 settings.
+/// Parses parallel lists of the names and values of settings.
 pub(super) fn settings(
     names: &[String],
     values: &[String],

@@ -7,8 +7,7 @@ use std::time::Duration;
 
 use ringlab_core::keyspace;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::Parameter;
-use ringlab_core::store::model::settings::Unit;
+use ringlab_core::store::model::settings::{Setting, Unit};
 use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::{
     self, Answer, ChangeReport, NodeRow, Refusal, StepKind, Trace, TransferProgress,
@@ -118,17 +117,14 @@ pub(super) fn convert(
 ) -> Snapshot {
     let rows = snapshot.nodes.map(|table| table.rows).unwrap_or_default();
     let settings = snapshot.settings.map(|all| all.all).unwrap_or_default();
-    let level_1 = settings
+    let values = settings
         .iter()
-        .map(|current| (current.setting.into(), current.value));
-    // Later settings are never queued, so the coordinator has the requested values.
-    let later = Parameter::all().filter(|later| later.setting().is_none());
-    let later = later.map(|parameter| (parameter, engine.config().get(parameter)));
+        .map(|current| (current.setting, current.value));
     Snapshot {
         now: millis_at(snapshot.now),
         events: snapshot.events as f64,
         nodes: rows.iter().map(Node::new).collect(),
-        settings: level_1.chain(later).map(setting).collect(),
+        settings: values.map(setting).collect(),
         change: snapshot.change.as_ref().map(Change::new),
         transfer: snapshot
             .transfer
@@ -272,13 +268,13 @@ impl Serialize for Bytes {
     }
 }
 
-fn setting((parameter, value): (Parameter, u64)) -> (&'static str, Value) {
-    let choice = match parameter.unit() {
+fn setting((setting, value): (Setting, u64)) -> (&'static str, Value) {
+    let choice = match setting.unit() {
         Unit::Choice(choices) => choices.get(value as usize).copied().map(Value::Choice),
         _ => None,
     };
     (
-        parameter.name(),
+        setting.name(),
         choice.unwrap_or(Value::Number(value as f64)),
     )
 }

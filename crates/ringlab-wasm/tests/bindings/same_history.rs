@@ -48,7 +48,7 @@ fn history_matches_javascript() {
         node.zone = Zone::default();
     }
     spec.next_id = 6;
-    let mut engine = Engine::new(spec, &Default::default(), Arc::new(Keyspace::default())).unwrap();
+    let mut engine = Engine::new(spec, Arc::new(Keyspace::default())).unwrap();
     put(&mut engine, User::Ada, "tea");
     put(&mut engine, User::Ben, "milk");
     engine.handle(Command::Fault(Fault::Crash(NodeId(2))));

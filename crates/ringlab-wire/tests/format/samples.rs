@@ -7,7 +7,6 @@ use ringlab_core::HashRing;
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::ring::{NodeId, TokenRange};
-use ringlab_core::store::Parameter;
 use ringlab_core::store::model::health::{GossipUpdate, Health, Status};
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::settings::{BucketCount, Epoch, Merge, Setting, Settings};
@@ -105,7 +104,7 @@ fn background() -> Vec<Message> {
         gossip(Probe::Ping { origin, number }),
         gossip(Probe::PingRequest { node, number }),
         gossip(Probe::Ack { node, origin, number }),
-        Settings(SettingsMessage::ChangeRequest(Parameter::from_settings(&[(Setting::W, 3)]))),
+        Settings(SettingsMessage::ChangeRequest([(Setting::W, 3)].into())),
         Settings(SettingsMessage::Update(Box::default())),
         Settings(SettingsMessage::Ack(EPOCH)),
         TombstoneGc(TombstoneGcMessage::Check { number, stage: STAGE, tombstones: records().into() }),

@@ -13,7 +13,7 @@ use super::editor::Editor;
 use super::entry::Entry;
 use super::form::{Input, submit, use_task, value_of};
 use super::model::Cluster;
-use super::simulate::config;
+use super::simulate::fetch_settings;
 use crate::format::text::{self, plural};
 use crate::ui::widgets::Card;
 
@@ -164,7 +164,7 @@ async fn replicas(api: &Api, cluster: Option<&Cluster>, key: &str) -> Option<Vec
         return None;
     };
     let ring = Ring::with_nodes(overview.virtual_nodes, cluster.node_specs().ok()?).ok()?;
-    let replication = config(api, cluster).await.ok()?.settings().replication;
+    let replication = fetch_settings(api, cluster).await.ok()?.replication;
     let key: Vec<u8> = percent_decode_str(key).collect();
     let replicas = ring.preference_list(token(&key), replication);
     let name = |&id| Some(ring.node(id)?.name.to_string());

@@ -14,7 +14,7 @@ use yew::prelude::*;
 
 use super::ClusterProps;
 use super::api::Error;
-use super::simulate::config;
+use super::simulate::fetch_settings;
 
 /// The number of keys to ask for.
 const LIMIT: u64 = 1_000;
@@ -93,7 +93,7 @@ async fn fetch(ClusterProps { api, cluster }: &ClusterProps, copies: u64) -> Res
             0..=LIMIT => sample.keys.len() as u64,
             estimate => estimate,
         },
-        replication: config(api, cluster).await?.settings().replication,
+        replication: fetch_settings(api, cluster).await?.replication,
         copies,
     })
 }

@@ -2,9 +2,9 @@
 
 use percent_encoding::percent_decode_str;
 use ringlab_client::{Placement, Sample, SettingEntry, SettingList};
-use ringlab_core::store::model::config::{Config, ConfigError, Parameter};
+use ringlab_core::store::model::settings::{Setting, SettingError, Settings};
 use ringlab_sim::lab::protocol::Link;
-use ringlab_sim::spec::{ClusterSpec, KeySource, Settings};
+use ringlab_sim::spec::{self, ClusterSpec, KeySource};
 use yew::prelude::*;
 
 use super::ClusterProps;
@@ -33,7 +33,7 @@ pub(super) fn Simulate(props: &ClusterProps) -> Html {
                 let sample: Sample = api.get("admin/sample").await?;
                 worker.send(&rehearsal(
                     &cluster,
-                    &config(&api, &cluster).await?,
+                    &fetch_settings(&api, &cluster).await?,
                     &sample,
                 )?);
                 FromViews::Rehearse.send();
@@ -64,30 +64,30 @@ pub(super) fn Simulate(props: &ClusterProps) -> Html {
     }
 }
 
-pub(super) async fn config(api: &Api, cluster: &Cluster) -> Result<Config, Error> {
-    let defaults = Config::from(Settings::default().store().map_err(Error::new)?);
+pub(super) async fn fetch_settings(api: &Api, cluster: &Cluster) -> Result<Settings, Error> {
+    let defaults = spec::Settings::default().store().map_err(Error::new)?;
     if !cluster.is_ringlab() {
         // As many copies as a shard has nodes, of which one must answer.
         let copies = (cluster.nodes.len() / cluster.owners().count().max(1)) as u64;
         let values = [
-            (Parameter::N, copies.min(Parameter::N.max())),
-            (Parameter::R, 1),
-            (Parameter::W, 1),
+            (Setting::N, copies.min(Setting::N.maximum())),
+            (Setting::R, 1),
+            (Setting::W, 1),
         ];
         return defaults.with(&values).map_err(Error::new);
     }
-    let SettingList { settings } = api.get("admin/settings").await?;
+    let SettingList { settings: entries } = api.get("admin/settings").await?;
     let parse = |entry: &SettingEntry| {
-        let parameter = Parameter::from_name(&entry.name)?;
-        Ok((parameter, parameter.parse(&entry.value)?))
+        let setting = Setting::from_name(&entry.name)?;
+        Ok((setting, setting.parse(&entry.value)?))
     };
-    let values: Result<Vec<_>, ConfigError> = settings.iter().map(parse).collect();
+    let values: Result<Vec<_>, SettingError> = entries.iter().map(parse).collect();
     values
         .and_then(|values| defaults.with(&values))
         .map_err(Error::new)
 }
 
-fn rehearsal(cluster: &Cluster, config: &Config, sample: &Sample) -> Result<Rehearsal, Error> {
+fn rehearsal(cluster: &Cluster, settings: &Settings, sample: &Sample) -> Result<Rehearsal, Error> {
     if sample.keys.is_empty() {
         return Err(Error::new(
             "the cluster has no keys to copy; put some first",
@@ -110,13 +110,14 @@ fn rehearsal(cluster: &Cluster, config: &Config, sample: &Sample) -> Result<Rehe
     if let Placement::Ring(ring) = &cluster.placement {
         link.spec.settings.virtual_nodes = ring.virtual_nodes;
     }
+    link.spec.settings.set_store(settings);
     link.spec.check().map_err(Error::new)?;
     let keys = sample
         .keys
         .iter()
         .map(|row| (percent_decode_str(&row.key).collect(), row.bytes));
     Ok(Rehearsal {
-        link: link.with_config(config),
+        link,
         keys: keys.collect(),
     })
 }

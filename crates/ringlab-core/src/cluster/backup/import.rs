@@ -108,7 +108,7 @@ impl Cluster {
 
     /// Returns an empty cluster with the same nodes, settings and time. The same nodes are down in it.
     fn without_keys(&self) -> Result<Self> {
-        let mut empty = Self::start(self.ring.clone(), self.config, self.unix_time())?;
+        let mut empty = Self::start(self.ring.clone(), self.settings, self.unix_time())?;
         empty.start = self.start;
         empty.lineage = self.lineage.clone();
         empty.track_changes(self.changes.is_tracking());
@@ -127,7 +127,7 @@ impl Cluster {
         imported: &mut Imported,
     ) -> ApiResult<()> {
         let key = record.decode_key()?;
-        match record.admit(&Limits::of(&self.config), self.unix_millis())? {
+        match record.admit(&Limits::of(&self.settings), self.unix_millis())? {
             Admission::Expired => imported.expired += 1,
             Admission::HasSiblings(error) => return Err(error),
             Admission::Store(values) => {

@@ -11,7 +11,7 @@ use crate::kv::{Condition, ReadOptions, WriteOptions};
 use crate::property::{holds, is_broken};
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, TokenRange};
-use crate::store::Parameter;
+use crate::store::model::settings::Setting;
 use crate::{Cluster, ClusterBuilder};
 
 /// Returns everything that each node holds, whether it is running or not.
@@ -76,10 +76,7 @@ fn the_comparison_catches_injected_bugs() {
 fn the_programs_vary_every_setting() {
     let varied = SETTINGS.iter().map(|&(name, _)| name);
     let varied = Vec::from_iter(["n", "r", "w"].into_iter().chain(varied));
-    assert_eq!(
-        varied,
-        Vec::from_iter(Parameter::all().map(Parameter::name))
-    );
+    assert_eq!(varied, Setting::ALL.map(Setting::name));
 }
 
 /// Fails if a usual request sends any message.

@@ -127,7 +127,7 @@ impl From<AdminError> for ApiError {
     fn from(error: AdminError) -> Self {
         match error {
             AdminError::Refused(error) => error.into(),
-            AdminError::Config(_) => Self::bad_request(error),
+            AdminError::Setting(_) => Self::bad_request(error),
             AdminError::Timeout => Code::Timeout
                 .error("timed out waiting for the deciding node")
                 .advise(Remedy::SeeStatus)

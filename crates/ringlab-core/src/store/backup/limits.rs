@@ -3,8 +3,7 @@
 
 use super::record::Sibling;
 use crate::store::api::{ApiResult, Code};
-use crate::store::model::config::{Config, Parameter};
-use crate::store::model::settings::Merge;
+use crate::store::model::settings::{Merge, Setting, Settings};
 
 /// What one key of a store can hold.
 #[derive(Clone, Copy, Debug)]
@@ -19,20 +18,20 @@ pub struct Limits {
 impl Limits {
     /// The limits that no setting can exceed.
     pub const HIGHEST: Self = Self {
-        value_bytes: Parameter::VALUE_BYTES_MAX.max(),
-        siblings: Parameter::SIBLINGS_MAX.max(),
-        sibling_bytes: Parameter::SIBLING_BYTES_MAX.max(),
+        value_bytes: Setting::ValueBytesMax.maximum(),
+        siblings: Setting::SiblingsMax.maximum(),
+        sibling_bytes: Setting::SiblingBytesMax.maximum(),
         keeps_siblings: true,
     };
 
     /// Returns the limits of a cluster.
     #[must_use]
-    pub fn of(config: &Config) -> Self {
+    pub fn of(settings: &Settings) -> Self {
         Self {
-            value_bytes: config.get(Parameter::VALUE_BYTES_MAX),
-            siblings: config.get(Parameter::SIBLINGS_MAX),
-            sibling_bytes: config.get(Parameter::SIBLING_BYTES_MAX),
-            keeps_siblings: config.settings().merge == Merge::Siblings,
+            value_bytes: settings.value_bytes_max,
+            siblings: settings.siblings_max.into(),
+            sibling_bytes: settings.sibling_bytes_max,
+            keeps_siblings: settings.merge == Merge::Siblings,
         }
     }
 
@@ -42,7 +41,7 @@ impl Limits {
         for sibling in siblings {
             let bytes = sibling.stored_bytes()?;
             check(
-                Parameter::VALUE_BYTES_MAX,
+                Setting::ValueBytesMax,
                 self.value_bytes,
                 bytes,
                 Code::TooLarge,
@@ -51,28 +50,23 @@ impl Limits {
         }
         if let count @ 2.. = siblings.len() as u64 {
             let code = Code::TooManySiblings;
-            check(Parameter::SIBLINGS_MAX, self.siblings, count, code)?;
-            check(
-                Parameter::SIBLING_BYTES_MAX,
-                self.sibling_bytes,
-                total,
-                code,
-            )?;
+            check(Setting::SiblingsMax, self.siblings, count, code)?;
+            check(Setting::SiblingBytesMax, self.sibling_bytes, total, code)?;
         }
         Ok(())
     }
 }
 
-fn check(parameter: Parameter, limit: u64, needed: u64, code: Code) -> ApiResult<()> {
+fn check(setting: Setting, limit: u64, needed: u64, code: Code) -> ApiResult<()> {
     if needed <= limit {
         return Ok(());
     }
-    let remedy = match needed <= parameter.max() {
+    let remedy = match needed <= setting.maximum() {
         true => "raise that setting",
         false => "it cannot be that high, so shorten the record",
     };
     Err(code.error(format!(
         "the record needs a {} of {needed}, but it is {limit}; {remedy}, and import again",
-        parameter.name()
+        setting.name()
     )))
 }

@@ -7,11 +7,11 @@ use serde::de::{IgnoredAny, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::store::api::{ApiError, ApiResult, Code, KEY_BYTES_MAX, Object};
-use crate::store::model::config::Parameter;
 use crate::store::model::envelope;
+use crate::store::model::settings::Setting;
 use crate::store::text::{decode_key, decode_value, encode_key, encode_value};
 
-const SIBLINGS_MAX: usize = Parameter::SIBLINGS_MAX.max() as usize;
+const SIBLINGS_MAX: usize = Setting::SiblingsMax.maximum() as usize;
 /// Enough for the names, punctuation and numbers of a record, or of one sibling.
 const SYNTAX_BYTES: usize = 64;
 

@@ -3,7 +3,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
 use crate::ring::{NodeSpec, Ring, Weight, Zone};
-use crate::store::Parameter;
+use crate::store::model::settings::Setting;
 use crate::store::protocol::layout::{Change, MembershipChange};
 
 fn spec(id: u32) -> NodeSpec {
@@ -17,7 +17,7 @@ fn spec(id: u32) -> NodeSpec {
 
 fn settled(nodes: u32) -> Layout {
     let ring = Ring::with_nodes(4, (0..nodes).map(spec)).unwrap();
-    Layout::settled(1, ring.into(), Config::default().settings().quorum_config())
+    Layout::settled(1, ring.into(), Settings::default().quorum_config())
 }
 
 fn changing(nodes: u32, request: &MembershipChange) -> Layout {
@@ -27,7 +27,7 @@ fn changing(nodes: u32, request: &MembershipChange) -> Layout {
 
 /// Assesses a cluster in which the `faulty` nodes have `fault`.
 fn assess(layout: &Layout, faulty: &[u32], fault: &NodeHealth) -> Health {
-    Health::assess(layout, &Config::default(), |id| {
+    Health::assess(layout, &Settings::default(), |id| {
         if faulty.contains(&id.0) {
             fault.clone()
         } else {
@@ -113,8 +113,8 @@ fn a_full_disk_stops_all_writes_and_a_nearly_full_one_only_puts() {
 
 #[test]
 fn fallbacks_help_only_if_there_are_nodes_to_spare() {
-    let sloppy = Config::default()
-        .with(&[(Parameter::STRICTNESS, 1)])
+    let sloppy = Settings::default()
+        .with(&[(Setting::Strictness, 1)])
         .unwrap();
     for (nodes, is_served) in [(3, false), (5, true)] {
         let health = Health::assess(&settled(nodes), &sloppy, |id| match id.0 {

@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use crate::ring::NodeId;
 use crate::sorted::SortedSet;
-use crate::store::model::config::ConfigChange;
+use crate::store::model::settings::SettingsChange;
 use crate::store::protocol::layout::{ChangeError, Layout, MembershipChange, Stage, Step};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{MembershipMessage, Message, TimerId};
@@ -42,7 +42,7 @@ pub(super) enum StagePoll {
 pub(crate) enum AdminRequest {
     Membership(Arc<MembershipChange>),
     /// A change of N, R, W or the spread, possibly along with other settings.
-    Settings(ConfigChange),
+    Settings(SettingsChange),
 }
 
 /// A settings request whose poll has ended. The node must handle it again before anything else.
@@ -50,7 +50,7 @@ pub(crate) enum AdminRequest {
 pub(crate) struct SettingsRequest {
     /// The node that the operator contacted.
     pub(crate) origin: NodeId,
-    pub(crate) change: ConfigChange,
+    pub(crate) change: SettingsChange,
 }
 
 /// A running poll and the request that waits for it.

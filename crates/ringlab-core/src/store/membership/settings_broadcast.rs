@@ -7,8 +7,7 @@ use std::time::Duration;
 
 use crate::ring::NodeId;
 use crate::sorted::SortedSet;
-use crate::store::model::config::VersionedConfig;
-use crate::store::model::settings::Epoch;
+use crate::store::model::settings::{Epoch, VersionedSettings};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Message, SettingsMessage, TimerId};
 use crate::time::doubled;
@@ -29,7 +28,7 @@ impl SettingsBroadcast {
     /// Starts a broadcast to `nodes`, replacing any earlier one.
     pub(crate) fn start(
         &mut self,
-        settings: &VersionedConfig,
+        settings: &VersionedSettings,
         nodes: &[NodeId],
         out: &mut Outbox<'_>,
     ) {
@@ -60,12 +59,12 @@ impl SettingsBroadcast {
     }
 
     /// Resends the settings to the nodes that have not acknowledged them.
-    pub(crate) fn handle_timeout(&mut self, settings: &VersionedConfig, out: &mut Outbox<'_>) {
+    pub(crate) fn handle_timeout(&mut self, settings: &VersionedSettings, out: &mut Outbox<'_>) {
         self.retries += 1;
         self.send(settings, out);
     }
 
-    fn send(&self, settings: &VersionedConfig, out: &mut Outbox<'_>) {
+    fn send(&self, settings: &VersionedSettings, out: &mut Outbox<'_>) {
         if self.waiting.is_empty() {
             return out.cancel_timer(TimerId::Settings);
         }

@@ -1,16 +1,15 @@
-//! Cluster settings as typed fields.
+//! The cluster's settings, which an operator can change at run time.
 //!
-//! Settings are declared in [`config`](super::config). [`Settings`], [`Setting`] and [`TABLE`] are
-//! frozen views of the first 30.
+//! Each is declared once, in `table.rs`. It is a typed field of [`Settings`], and a [`Setting`] names it.
 //!
 //! [`Setting`]: crate::store::model::settings::Setting
-//! [`TABLE`]: crate::store::model::settings::TABLE
 //! [`Settings`]: crate::store::model::settings::Settings
 
 mod anti_entropy;
 mod bytes;
 mod change;
 mod error;
+mod field;
 mod gossip;
 mod hints;
 mod setting;
@@ -20,7 +19,7 @@ mod unit;
 use std::time::Duration;
 
 use crate::ring::{Replication, Spread};
-use crate::store::model::config::{Config, Parameter};
+use crate::store::model::level::Level;
 use crate::store::model::quorum::QuorumConfig;
 
 pub use anti_entropy::{
@@ -32,9 +31,7 @@ pub use change::{Epoch, SettingsChange, VersionedSettings};
 pub use error::SettingError;
 pub use gossip::GossipSettings;
 pub use hints::HintSettings;
-pub use setting::Setting;
-pub(super) use table::millis;
-pub use table::{Row, TABLE};
+pub use table::Setting;
 pub use unit::Unit;
 
 /// Default time after which a request fails as unreachable: many round trips, yet short for a
@@ -107,6 +104,8 @@ pub struct Settings {
     pub memtable_bytes: u64,
     /// Size at which the write-ahead log starts a new segment, in bytes.
     pub log_segment_bytes: u64,
+    /// Total size of values at which a record accepts no more siblings, in bytes.
+    pub sibling_bytes_max: u64,
 }
 
 /// Which nodes count towards R and W.
@@ -147,29 +146,30 @@ impl Settings {
     /// The defaults. N = 3 and R = W = 2 is the common configuration in Dynamo, section 6.
     pub const DEFAULT: Self = Self {
         replication: Replication {
-            n: Parameter::N.default() as u32,
+            n: Setting::N.default() as u32,
             spread: Spread::Any,
         },
-        r: Parameter::R.default() as u32,
-        w: Parameter::W.default() as u32,
+        r: Setting::R.default() as u32,
+        w: Setting::W.default() as u32,
         strictness: Strictness::Strict,
         read_repair: ReadRepair::Background,
         merge: Merge::Siblings,
-        hedge_percentile: Parameter::HEDGE_PERCENTILE.default() as u32,
+        hedge_percentile: Setting::HedgePercentile.default() as u32,
         request_deadline: REQUEST_DEADLINE,
         fallback_patience: FALLBACK_TIMEOUT,
-        gossips: Parameter::GOSSIP.default() == 1,
+        gossips: Setting::Gossip.default() == 1,
         gossip: GossipSettings::DEFAULT,
-        compares: Parameter::ANTI_ENTROPY.default() == 1,
+        compares: Setting::AntiEntropy.default() == 1,
         anti_entropy: AntiEntropy::DEFAULT,
-        clock_pairs: Parameter::CLOCK_PAIRS.default() as u32,
-        siblings_max: Parameter::SIBLINGS_MAX.default() as u32,
-        value_bytes_max: Parameter::VALUE_BYTES_MAX.default(),
+        clock_pairs: Setting::ClockPairs.default() as u32,
+        siblings_max: Setting::SiblingsMax.default() as u32,
+        value_bytes_max: Setting::ValueBytesMax.default(),
         hints: HintSettings::DEFAULT,
         tombstone_grace: TOMBSTONE_GRACE,
-        filter_one_in: Parameter::FILTER_ONE_IN.default() as u32,
-        memtable_bytes: Parameter::MEMTABLE_BYTES.default(),
-        log_segment_bytes: Parameter::LOG_SEGMENT_BYTES.default(),
+        filter_one_in: Setting::FilterOneIn.default() as u32,
+        memtable_bytes: Setting::MemtableBytes.default(),
+        log_segment_bytes: Setting::LogSegmentBytes.default(),
+        sibling_bytes_max: Setting::SiblingBytesMax.default(),
     };
 
     /// Settings for running a thousand nodes in one process: 256 KiB memtables and log segments.
@@ -191,17 +191,11 @@ impl Settings {
 
     /// Returns these settings with the given quorum configuration.
     #[must_use]
-    pub const fn with_quorum_config(mut self, config: QuorumConfig) -> Self {
-        self.replication = config.replication;
-        self.r = config.r;
-        self.w = config.w;
+    pub const fn with_quorum_config(mut self, sizes: QuorumConfig) -> Self {
+        self.replication = sizes.replication;
+        self.r = sizes.r;
+        self.w = sizes.w;
         self
-    }
-
-    /// Returns the value of `setting` in its unit. For a choice, this is the option's index.
-    #[must_use]
-    pub fn get(&self, setting: Setting) -> u64 {
-        (setting.row().get)(self)
     }
 
     /// Returns these settings with all of `values` applied together.
@@ -209,21 +203,57 @@ impl Settings {
     /// # Errors
     ///
     /// Returns a [`SettingError`] if a value is out of range or two settings conflict.
-    pub fn with(self, values: &[(Setting, u64)]) -> Result<Self, SettingError> {
-        let changed = Config::from(self).with(&Parameter::from_settings(values));
-        Ok(*changed.map_err(SettingError::from_config)?.settings())
+    pub fn with(mut self, values: &[(Setting, u64)]) -> Result<Self, SettingError> {
+        for &(setting, value) in values {
+            setting.check(value)?;
+            self.set(setting, value);
+        }
+        self.check()?;
+        Ok(self)
     }
 
     /// Checks that all settings are in range and consistent with each other.
     ///
     /// # Errors
     ///
-    /// Returns the first error from [`Row::check`], or [`SettingError::AboveAnother`] if a setting
+    /// Returns the first error from [`Setting::check`], or [`SettingError::AboveAnother`] if a setting
     /// exceeds a limit imposed by another.
     pub fn check(&self) -> Result<(), SettingError> {
-        Config::from(*self)
-            .check()
-            .map_err(SettingError::from_config)
+        for setting in Setting::ALL {
+            setting.check(self.get(setting))?;
+        }
+        let limit = |setting, by, most: fn(u64) -> u64| {
+            let (asked, most) = (self.get(setting), most(self.get(by)));
+            if asked > most {
+                return Err(SettingError::AboveAnother {
+                    setting,
+                    asked,
+                    most,
+                    by,
+                });
+            }
+            Ok(())
+        };
+        limit(Setting::R, Setting::N, |n| n)?;
+        limit(Setting::W, Setting::N, |n| n)?;
+        limit(Setting::ProbeTimeout, Setting::GossipInterval, |interval| {
+            interval / 2
+        })?;
+        limit(Setting::HintLifetime, Setting::TombstoneGrace, |grace| {
+            grace.saturating_sub(1)
+        })
+    }
+
+    /// Resets the settings that `level` lacks to their defaults, which are never encoded.
+    #[must_use]
+    pub fn for_level(mut self, level: Level) -> Self {
+        for setting in Setting::ALL
+            .into_iter()
+            .filter(|setting| setting.level() > level)
+        {
+            self.set(setting, setting.default());
+        }
+        self
     }
 }
 

@@ -5,9 +5,9 @@
 
 use std::time::Duration;
 
-use crate::store::model::config::Parameter;
 use crate::store::model::level::Level;
 use crate::store::model::quorum::QuorumConfig;
+use crate::store::model::settings::Setting;
 use crate::store::protocol::layout::{ChangeError, Layout, Step};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{AdminCommand, AdminError, AppendId, TimerId};
@@ -129,13 +129,13 @@ impl<D: Disk> Node<D> {
             AdminCommand::Configure(values) => {
                 values
                     .iter()
-                    .try_for_each(|&(parameter, _)| self.check_supported(parameter))?;
-                self.versioned_config().config.with(values)?;
+                    .try_for_each(|&(setting, _)| self.check_supported(setting))?;
+                self.settings().with(values)?;
             }
             AdminCommand::AcceptDataLoss if !self.has_loss_to_accept() => {
                 return Err(AdminError::NoDataLoss);
             }
-            AdminCommand::Repair if !self.config.settings().compares || self.level < Level::V2 => {
+            AdminCommand::Repair if !self.settings.compares || self.level < Level::V2 => {
                 return Err(AdminError::RepairDisabled);
             }
             _ => {}
@@ -147,11 +147,11 @@ impl<D: Disk> Node<D> {
         !self.unrecoverable_ranges().is_empty() || self.possible_loss().is_some()
     }
 
-    fn check_supported(&self, parameter: Parameter) -> Result<(), AdminError> {
+    fn check_supported(&self, setting: Setting) -> Result<(), AdminError> {
         let members = self.membership.members();
-        let is_older = |node: &&_| self.levels().agreed(**node) < parameter.level();
+        let is_older = |node: &&_| self.levels().agreed(**node) < setting.level();
         match [self.id].iter().chain(&*members).find(is_older) {
-            Some(&node) => Err(AdminError::Unsupported { parameter, node }),
+            Some(&node) => Err(AdminError::Unsupported { setting, node }),
             None => Ok(()),
         }
     }
@@ -214,8 +214,8 @@ impl<D: Disk> Node<D> {
             AdminCommand::Configure(values) => {
                 // New quorums count as soon as their change is announced, because moving the data
                 // can take far longer than a command may.
-                let config = self.config.with_quorum_config(next_quorum(layout));
-                config.with(values) == Ok(config)
+                let settings = self.settings.with_quorum_config(next_quorum(layout));
+                settings.with(values) == Ok(settings)
             }
             AdminCommand::AcceptDataLoss => !self.has_loss_to_accept(),
             AdminCommand::Compact | AdminCommand::Repair => true,

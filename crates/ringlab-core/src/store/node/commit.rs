@@ -29,7 +29,7 @@ impl<D: Disk> Node<D> {
         if self.replica.take_journal_request() || self.replica.journal_needs_compaction(out.now) {
             // A wiped node stores no settings until a peer has sent them.
             let is_versioned = self.epoch > Epoch::default();
-            let settings = is_versioned.then(|| Entry::Settings(self.versioned_config()));
+            let settings = is_versioned.then(|| Entry::Settings(self.versioned_settings()));
             let mut entries = self.replica.journal_entries(out.now);
             entries.extend(self.membership.journal_entries(settings));
             entries.push(self.heartbeat(out.now));

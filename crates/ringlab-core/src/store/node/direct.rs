@@ -52,7 +52,7 @@ impl<D: Disk> Node<D> {
     fn settled_view(&self, unix_millis: u64) -> Option<ClusterView<'_>> {
         Some(ClusterView {
             layout: self.membership.stable_layout()?,
-            settings: self.config.settings(),
+            settings: &self.settings,
             may_have_missed_commit: false,
             unix_millis,
             // A replica that can be looked at is up, whatever the failure detector believes.

@@ -18,9 +18,9 @@ impl<D: Disk> Node<D> {
 
     pub(super) fn handle_gossip_timeout(&mut self, timer: TimerId, out: &mut Outbox<'_>) {
         self.update_waiting_flag();
-        let settings = &self.config.settings().gossip;
+        let settings = &self.settings.gossip;
         match timer {
-            _ if !self.config.settings().gossips => self.gossip.stop(out),
+            _ if !self.settings.gossips => self.gossip.stop(out),
             TimerId::Probe => self.gossip.handle_probe_timeout(settings, out),
             _ => self.gossip.start_period(settings, out),
         }

@@ -3,9 +3,7 @@
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::store::model::config::{ConfigError, Parameter, VersionedConfig};
 use crate::store::model::level::Level;
-use crate::store::model::settings::VersionedSettings;
 use crate::store::model::version::ClusterId;
 use crate::store::storage::disk::{Disk, DiskError};
 
@@ -35,9 +33,6 @@ pub struct StartOptions {
     pub stale: bool,
     /// The highest protocol level that the node uses. Defaults to [`Level::LATEST`].
     pub level: Level,
-    /// Values to apply on top of the settings that the node is started with, including those that
-    /// `Settings` lacks. Defaults to none.
-    pub settings: Vec<(Parameter, u64)>,
     /// Whether to emit the events that follow each request from `RequestBegan` to `Finished`. A
     /// driver that ignores them saves their cost. Defaults to `true`.
     pub traces_requests: bool,
@@ -98,9 +93,6 @@ pub enum StartError {
     /// The settings are invalid, or the disk failed or is corrupt.
     #[error(transparent)]
     Open(#[from] OpenError),
-    /// A value in [`StartOptions::settings`] is invalid.
-    #[error(transparent)]
-    Config(#[from] ConfigError),
 }
 
 impl StartOptions {
@@ -115,7 +107,6 @@ impl StartOptions {
             peers: Vec::new(),
             stale: false,
             level: Level::LATEST,
-            settings: Vec::new(),
             traces_requests: true,
         }
     }
@@ -128,14 +119,6 @@ impl StartOptions {
     /// [`Identity::read`].
     pub fn check(&self, disk: &impl Disk) -> Result<(), StartError> {
         Identity::read(disk)?.map_or(Ok(()), |found| self.identity().check(found))
-    }
-
-    /// Applies `self.settings` to `base`.
-    pub(super) fn configure(&self, base: VersionedSettings) -> Result<VersionedConfig, StartError> {
-        base.settings.check().map_err(OpenError::from)?;
-        let mut versioned = VersionedConfig::from(base);
-        versioned.config = versioned.config.with(&self.settings)?;
-        Ok(versioned)
     }
 
     pub(super) const fn identity(&self) -> Identity {

@@ -21,7 +21,7 @@ impl<D: Disk> Node<D> {
         let peers = self.rejoin_peers();
         for &peer in peers.iter().filter(|&&peer| peer != self.id) {
             // A peer answers outdated settings with its own.
-            let settings = SettingsMessage::Update(Box::new(self.versioned_config()));
+            let settings = SettingsMessage::Update(Box::new(self.versioned_settings()));
             out.send(peer, Message::Settings(settings));
             self.membership.inquire(peer, &self.replica, out);
         }

@@ -117,7 +117,7 @@ impl<D: Disk> Node<D> {
         while let Some(replica) = out.next_stale_replica() {
             // A peer at level 1 could never acknowledge the report, and none repairs without
             // anti-entropy.
-            if self.levels().may_share(replica, Level::V2) && self.config.settings().compares {
+            if self.levels().may_share(replica, Level::V2) && self.settings.compares {
                 self.repair.missed_writes += 1;
                 let number = self.repair.missed_writes;
                 self.repair.stale_replicas.insert(replica, number);
@@ -226,8 +226,7 @@ impl<D: Disk> Node<D> {
 
     /// Returns whether exchanges can run, and would not repeat the work of a resync.
     fn can_repair(&self) -> bool {
-        let may_exchange =
-            self.config.settings().compares && self.membership.stable_layout().is_some();
+        let may_exchange = self.settings.compares && self.membership.stable_layout().is_some();
         let can_store = self.replica.is_storage_healthy() && !self.is_low_on_space();
         let is_resyncing = self.corrupt_ranges() != self.unrecoverable_ranges();
         may_exchange && can_store && !is_resyncing

@@ -170,7 +170,7 @@ impl<D: Disk> Node<D> {
         copy: &Siblings,
         now: Instant,
     ) -> bool {
-        let deadline = self.config.settings().request_deadline;
+        let deadline = self.settings.request_deadline;
         self.recovery
             .may_rest_on_lost_ack(from, key, copy, deadline, &mut self.replica, now)
     }

@@ -21,7 +21,7 @@ impl<D: Disk> Node<D> {
             // A sloppy write is not rejected, because it must stay in flight until its fallback
             // timeout has left a hint.
             Message::Replicate { request, .. }
-                if self.config.settings().strictness == Strictness::Strict =>
+                if self.settings.strictness == Strictness::Strict =>
             {
                 request
             }
@@ -147,7 +147,7 @@ impl<D: Disk> Node<D> {
             may_have_missed_commit: self
                 .recovery
                 .may_have_missed_commit(coordinated.stage(), &self.replica),
-            settings: self.config.settings(),
+            settings: &self.settings,
             unix_millis: self.expiry_clock(out.now),
             health: &|node| health(&self.gossip, layout, self.id, node),
         };

@@ -10,10 +10,9 @@ use std::sync::Arc;
 use crate::ring::NodeId;
 use crate::store::membership::claimant::refuse;
 use crate::store::membership::poll::{AdminRequest, SettingsRequest};
-use crate::store::model::config::{ConfigChange, Parameter, VersionedConfig};
 use crate::store::model::level::Level;
 use crate::store::model::settings::{
-    AntiEntropy, Epoch, SettingError, Settings, VersionedSettings,
+    AntiEntropy, Epoch, Settings, SettingsChange, VersionedSettings,
 };
 use crate::store::protocol::layout::ChangeError;
 use crate::store::protocol::outbox::Outbox;
@@ -28,7 +27,7 @@ impl<D: Disk> Node<D> {
     /// Returns the current settings, with N, R and W taken from the layout.
     #[must_use]
     pub fn settings(&self) -> Settings {
-        *self.versioned_config().config.settings()
+        self.membership.effective_settings(&self.settings)
     }
 
     /// Returns the epoch of the current settings.
@@ -41,7 +40,7 @@ impl<D: Disk> Node<D> {
     pub(super) fn request_settings(
         &mut self,
         from: NodeId,
-        change: ConfigChange,
+        change: SettingsChange,
         out: &mut Outbox<'_>,
     ) {
         let decider = match self.membership.decider() {
@@ -101,38 +100,32 @@ impl<D: Disk> Node<D> {
     /// Sends the current settings to `node` if its `epoch` is older.
     pub(super) fn send_newer_settings(&self, node: NodeId, epoch: Epoch, out: &mut Outbox<'_>) {
         if epoch < self.epoch {
-            let adopt = SettingsMessage::Update(Box::new(self.versioned_config()));
+            let adopt = SettingsMessage::Update(Box::new(self.versioned_settings()));
             out.send(node, Message::Settings(adopt));
         }
     }
 
-    /// Returns the settings of level 1 together with their epoch.
-    #[must_use]
-    pub fn versioned_settings(&self) -> VersionedSettings {
-        self.versioned_config().settings()
-    }
-
     /// Returns every setting, with N, R and W taken from the layout, together with their epoch.
     #[must_use]
-    pub fn versioned_config(&self) -> VersionedConfig {
-        VersionedConfig {
+    pub fn versioned_settings(&self) -> VersionedSettings {
+        VersionedSettings {
             epoch: self.epoch,
-            config: self.membership.effective_config(&self.config),
+            settings: self.settings(),
         }
     }
 
     /// Passes the settings that it needs to the replica.
     pub(super) fn configure_replica(&mut self) {
-        self.replica.configure(self.config.settings());
+        self.replica.configure(&self.settings);
         // Level 1 has no message with which to refuse such a write.
         if self.level >= Level::V2 {
             self.replica
-                .limit_sibling_bytes(self.config.get(Parameter::SIBLING_BYTES_MAX));
+                .limit_sibling_bytes(self.settings.sibling_bytes_max);
         }
     }
 
     pub(super) fn handle_broadcast_timeout(&mut self, out: &mut Outbox<'_>) {
-        let adopted = self.versioned_config();
+        let adopted = self.versioned_settings();
         let mut nodes = self.membership.members();
         if self.membership.state() == NodeState::Removed {
             // Peers ignore a removed node.
@@ -146,7 +139,7 @@ impl<D: Disk> Node<D> {
     /// have interrupted.
     pub(super) fn apply_initial_settings(&mut self, out: &mut Outbox<'_>) {
         self.configure_replica();
-        if let Some(settings) = anti_entropy_settings(self.config.settings()) {
+        if let Some(settings) = anti_entropy_settings(&self.settings) {
             self.anti_entropy
                 .configure(Some(settings), &mut self.replica, out);
         }
@@ -156,21 +149,21 @@ impl<D: Disk> Node<D> {
     }
 
     /// Adopts the given settings if they are newer and valid. Returns whether they were adopted.
-    fn adopt(&mut self, adopted: &VersionedConfig, out: &mut Outbox<'_>) -> bool {
+    fn adopt(&mut self, adopted: &VersionedSettings, out: &mut Outbox<'_>) -> bool {
         if adopted.epoch <= self.epoch {
             return false;
         }
         // Invalid settings must not reach the journal, or the next start would fail on them.
-        if let Err(error) = adopted.config.check() {
-            let reason = ChangeError::Setting(SettingError::from_config(error));
+        if let Err(error) = adopted.settings.check() {
+            let reason = ChangeError::Setting(error);
             out.observe(Event::ChangeRefused { reason });
             return false;
         }
-        let before = *self.config.settings();
-        self.config = adopted.config;
+        let before = self.settings;
+        self.settings = adopted.settings;
         self.epoch = adopted.epoch;
         self.replica
-            .write_journal(&Entry::Settings(self.versioned_config()), out);
+            .write_journal(&Entry::Settings(self.versioned_settings()), out);
         out.observe(Event::SettingsAdopted {
             epoch: adopted.epoch.number,
         });
@@ -178,15 +171,15 @@ impl<D: Disk> Node<D> {
         // A lower memtable limit may have made a flush due.
         self.replica.set_work_timer(out);
         self.gossip.set_epoch(self.epoch);
-        match (before.gossips, self.config.settings().gossips) {
+        match (before.gossips, self.settings.gossips) {
             (false, true) => {
                 self.with_membership(|membership, cx| membership.update_gossip_peers(cx, out))
             }
             (true, false) => self.gossip.stop(out),
             _ => {}
         }
-        if anti_entropy_settings(&before) != anti_entropy_settings(self.config.settings()) {
-            let settings = anti_entropy_settings(self.config.settings());
+        if anti_entropy_settings(&before) != anti_entropy_settings(&self.settings) {
+            let settings = anti_entropy_settings(&self.settings);
             self.anti_entropy
                 .configure(settings, &mut self.replica, out);
         }
@@ -196,7 +189,7 @@ impl<D: Disk> Node<D> {
 
     /// Reschedules periodic work whose interval changed, since the old interval may be days long.
     fn reschedule_timers(&mut self, before: &Settings, out: &mut Outbox<'_>) {
-        let current = self.config.settings();
+        let current = &self.settings;
         if before.hints.interval != current.hints.interval {
             self.replica.hints_mut().reset_timer(out);
         }
@@ -209,24 +202,17 @@ impl<D: Disk> Node<D> {
     fn decide(
         &mut self,
         origin: NodeId,
-        change: ConfigChange,
+        change: SettingsChange,
         out: &mut Outbox<'_>,
     ) -> Result<(), ChangeError> {
-        let current = self.versioned_config();
-        let config = current.config.with(&change);
-        let next = VersionedConfig {
-            epoch: Epoch {
-                number: current.epoch.number + 1,
-                by: self.id,
-                // A decider that has lost its last change from its disk uses the same number again.
-                // The generation tells the two apart.
-                life: self.replica.generation(),
-            },
-            config: config
-                .map_err(|error| ChangeError::Setting(SettingError::from_config(error)))?,
-        };
-        let [quorum, before] =
-            [next, current].map(|version| version.config.settings().quorum_config());
+        let current = self.versioned_settings();
+        // A decider that has lost its last change from its disk uses the same number again. The
+        // generation tells the two apart.
+        let author = (self.id, self.replica.generation());
+        let next = current
+            .next(author, &change)
+            .map_err(ChangeError::Setting)?;
+        let [quorum, before] = [next, current].map(|version| version.settings.quorum_config());
         if quorum != before {
             // New quorums need a membership change, and a restarted node may have lost one. Nothing
             // is applied before the poll has ended, and the whole request is then handled again.
@@ -241,7 +227,7 @@ impl<D: Disk> Node<D> {
             self.with_membership(|membership, cx| membership.change_quorum(quorum, cx, out))?;
         }
         // The layout carries the quorums. Only a change of another setting needs a new epoch.
-        if next.config.with_quorum_config(before) != current.config {
+        if next.settings.with_quorum_config(before) != current.settings {
             self.adopt(&next, out);
             self.with_membership(|membership, cx| membership.broadcast_settings(cx, out));
         } else if quorum == before {

@@ -6,7 +6,6 @@ use crate::keyspace::Keyspace;
 use crate::ring::NodeId;
 use crate::store::membership::MembershipState;
 use crate::store::membership::ownership::{allowed_ranges, owned_ranges};
-use crate::store::model::config::VersionedConfig;
 use crate::store::model::pair::Key;
 use crate::store::model::settings::{Epoch, SettingError, VersionedSettings};
 use crate::store::model::version::{Actor, Siblings};
@@ -92,7 +91,7 @@ impl<D: Disk> NodeResources<D> {
 fn format(
     disk: &mut impl Disk,
     layout: &Layout,
-    settings: VersionedConfig,
+    settings: VersionedSettings,
 ) -> Result<(), StartError> {
     check_unused(disk)?;
     // A snapshot from an earlier call may be replaced, so that an interrupted creation can be
@@ -119,7 +118,7 @@ impl<D: Disk> Node<D> {
         layout: Layout,
         mut resources: NodeResources<D>,
     ) -> Result<Self, StartError> {
-        let mut settings = options.configure(settings.into())?;
+        let mut settings = checked(settings.into())?;
         settings.epoch = settings.epoch.max(FOUNDING_EPOCH);
         format(&mut resources.disk, &layout, settings)?;
         Ok(Self::found(options, settings, layout, resources)?)
@@ -148,7 +147,7 @@ impl<D: Disk> Node<D> {
         settings: impl Into<VersionedSettings>,
         mut resources: NodeResources<D>,
     ) -> Result<Self, StartError> {
-        let settings = options.configure(settings.into())?;
+        let settings = checked(settings.into())?;
         // This precedes every write, because recovery under the wrong identity would delete
         // records.
         resources.disk = options.identity().claim(resources.disk)?;
@@ -165,7 +164,7 @@ impl<D: Disk> Node<D> {
     /// Creates a founding member on a freshly formatted disk.
     fn found(
         options: &StartOptions,
-        settings: VersionedConfig,
+        settings: VersionedSettings,
         layout: Layout,
         resources: NodeResources<D>,
     ) -> Result<Self, OpenError> {
@@ -176,7 +175,7 @@ impl<D: Disk> Node<D> {
             .write(&mut disk)
             .map_err(JournalError::from)?;
         let journal = Journal::create(&mut disk)?;
-        let store = lsm_settings(resources.store, settings.config.settings());
+        let store = lsm_settings(resources.store, &settings.settings);
         let safeguards = Safeguards {
             watermark: None,
             may_upgrade: true,
@@ -236,7 +235,7 @@ impl<D: Disk> Node<D> {
     /// the engine finds corrupt. The layout then decides which of the engine's records stay.
     fn replay(
         options: &StartOptions,
-        settings: VersionedConfig,
+        settings: VersionedSettings,
         resources: NodeResources<D>,
         watermarks: Option<Watermarks>,
     ) -> Result<Self, OpenError> {
@@ -258,8 +257,8 @@ impl<D: Disk> Node<D> {
 
         let (mut journal, mut recovered) = open_journal(&mut disk, watermarks)?;
         let settings = latest_settings(settings, recovered.settings.take());
-        settings.config.settings().check()?;
-        let store = lsm_settings(resources.store, settings.config.settings());
+        settings.settings.check()?;
+        let store = lsm_settings(resources.store, &settings.settings);
         let is_intact = recovered.corrupt_ranges.is_empty();
         let mut loss = recovered.lost_entries.take();
         // Lost journal entries mark every range as corrupt, except on a cluster's only node. There
@@ -351,7 +350,7 @@ impl<D: Disk> Node<D> {
         out.observe(Event::State(self.membership.state()));
         self.with_membership(|membership, cx| membership.update_gossip_peers(cx, out));
         self.apply_initial_settings(out);
-        Collector::set_timer(self.config.settings().tombstone_grace, out);
+        Collector::set_timer(self.settings.tombstone_grace, out);
         self.replica.hints_mut().start(out);
         // Every open flushes the log to a new table, so a compaction may be due.
         self.replica.schedule_work(out);
@@ -506,8 +505,16 @@ fn count_and_salvage<D: Disk>(
     }
 }
 
+fn checked(versioned: VersionedSettings) -> Result<VersionedSettings, OpenError> {
+    versioned.settings.check()?;
+    Ok(versioned)
+}
+
 /// Returns the settings with the later epoch, preferring `given` on a tie.
-fn latest_settings(given: VersionedConfig, journaled: Option<VersionedConfig>) -> VersionedConfig {
+fn latest_settings(
+    given: VersionedSettings,
+    journaled: Option<VersionedSettings>,
+) -> VersionedSettings {
     match journaled {
         Some(journaled) if journaled.epoch > given.epoch => journaled,
         _ => given,

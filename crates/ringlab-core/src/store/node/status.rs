@@ -119,7 +119,7 @@ impl<D: Disk> Node<D> {
             self.storage(),
             version,
             ranges,
-            self.config.settings().anti_entropy.buckets(),
+            self.settings.anti_entropy.buckets(),
         )
         .ok()
     }

@@ -76,7 +76,7 @@ impl<D: Disk> Node<D> {
     fn gc_context(&mut self) -> (&mut Collector, GcContext<'_>, &mut Replica<D>) {
         let context = GcContext {
             layout: self.membership.stable_layout(),
-            grace: self.config.settings().tombstone_grace,
+            grace: self.settings.tombstone_grace,
         };
         (&mut self.tombstone_gc, context, &mut self.replica)
     }

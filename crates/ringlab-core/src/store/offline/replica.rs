@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
 use crate::store::membership::ownership::owned_ranges;
-use crate::store::model::config::VersionedConfig;
 use crate::store::model::pair::Key;
+use crate::store::model::settings::VersionedSettings;
 use crate::store::model::version::{ClusterId, Siblings};
 use crate::store::node::{Identity, StartError};
 use crate::store::protocol::layout::Layout;
@@ -22,7 +22,7 @@ pub(super) struct StoppedReplica<'a, D> {
     pub(super) node: Option<NodeId>,
     pub(super) cluster: Option<ClusterId>,
     pub(super) layout: Option<Layout>,
-    pub(super) settings: Option<VersionedConfig>,
+    pub(super) settings: Option<VersionedSettings>,
     pub(super) store: OfflineStore<'a, D>,
     /// The writes that the node holds for other nodes.
     pub(super) hints: BTreeMap<Key, Siblings>,

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::ring::NodeId;
-use crate::store::model::config::{ConfigChange, ConfigError, Parameter};
+use crate::store::model::settings::{Setting, SettingError, SettingsChange};
 
 use super::layout::{ChangeError, MembershipChange};
 
@@ -22,7 +22,7 @@ pub enum AdminCommand {
     TakeOver(Arc<[NodeId]>),
     /// Changes settings. N, R, W and the spread go through a membership change, and the others are
     /// broadcast. Succeeds once this node has stored the values or the announcement.
-    Configure(ConfigChange),
+    Configure(SettingsChange),
     /// Serves this node's [unrecoverable ranges](crate::store::Node::unrecoverable_ranges) again,
     /// although keys in them may be missing or outdated, and clears the
     /// [possible loss](crate::store::Node::possible_loss) that it knows of on all members.
@@ -47,16 +47,16 @@ pub enum AdminError {
     Refused(#[from] ChangeError),
     /// The settings are invalid.
     #[error(transparent)]
-    Config(#[from] ConfigError),
+    Setting(#[from] SettingError),
     /// A setting needs a higher protocol level than a member is known to have.
     #[error(
-        "{parameter} needs protocol level {}, but node {} is older or has not connected; start or \
+        "{setting} needs protocol level {}, but node {} is older or has not connected; start or \
          upgrade it, then try again",
-        .parameter.level(), .node.0
+        .setting.level(), .node.0
     )]
     Unsupported {
         /// The setting.
-        parameter: Parameter,
+        setting: Setting,
         /// The member.
         node: NodeId,
     },

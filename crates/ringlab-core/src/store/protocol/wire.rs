@@ -7,7 +7,6 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use crate::codec::{Malformed, Reader};
 use crate::ring::{NodeId, Ring, TokenRange};
-use crate::store::model::config::{Parameter, VersionedConfig};
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::quorum::QuorumConfig;
 use crate::store::model::settings::{BucketCount, VersionedSettings};
@@ -73,19 +72,6 @@ serde_as!(
     &[u8],
     |settings| encoded(|out| settings.encode(out)),
     |bytes| VersionedSettings::decode(bytes).ok()
-);
-serde_as!(
-    VersionedConfig,
-    &[u8],
-    |config| encoded(|out| config.encode(out)),
-    |bytes| VersionedConfig::decode(bytes).ok()
-);
-// For the first 30, this is also how postcard encodes a `Setting`.
-serde_as!(
-    Parameter,
-    u32,
-    |parameter| (parameter.index() as u32),
-    |id| Parameter::all().nth(id as usize)
 );
 serde_as!(BucketCount, u32, |count| count.get(), |count| {
     BucketCount::new(count).ok()

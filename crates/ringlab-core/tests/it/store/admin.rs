@@ -4,8 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::protocol::layout::{ChangeError, MembershipChange, Step};
-use ringlab_core::store::{AdminCommand, AdminError, Level, Parameter};
+use ringlab_core::store::{AdminCommand, AdminError, Level};
 
 use super::cluster::Cluster;
 
@@ -16,8 +17,8 @@ fn remove(id: u32) -> AdminCommand {
     }))
 }
 
-fn set(parameter: Parameter, value: u64) -> AdminCommand {
-    AdminCommand::Configure([(parameter, value)].into())
+fn set(setting: Setting, value: u64) -> AdminCommand {
+    AdminCommand::Configure([(setting, value)].into())
 }
 
 #[test]
@@ -42,8 +43,8 @@ fn refusals_reach_the_operator() {
     let nothing = Err(ChangeError::NothingUnderWay.into());
     assert_eq!(cluster.admin(1, AdminCommand::Abort([].into())), nothing);
     assert!(matches!(
-        cluster.admin(1, set(Parameter::R, 4)),
-        Err(AdminError::Config(_))
+        cluster.admin(1, set(Setting::R, 4)),
+        Err(AdminError::Setting(_))
     ));
     assert_eq!(
         cluster.admin(1, AdminCommand::AcceptDataLoss),
@@ -78,21 +79,21 @@ fn a_blocked_change_can_be_aborted() {
 #[test]
 fn a_later_setting_needs_every_member_at_its_level_and_survives_restarts() {
     let mut cluster = Cluster::with_levels(&[Level::V1, Level::V2, Level::V2]);
-    let parameter = Parameter::SIBLING_BYTES_MAX;
+    let setting = Setting::SiblingBytesMax;
     let unsupported = AdminError::Unsupported {
-        parameter,
+        setting,
         node: NodeId(0),
     };
-    assert_eq!(cluster.admin(1, set(parameter, 99)), Err(unsupported));
-    assert_eq!(cluster.admin(1, set(Parameter::SIBLINGS_MAX, 7)), Ok(()));
-    assert_eq!(cluster.admin(1, set(Parameter::W, 3)), Ok(()));
+    assert_eq!(cluster.admin(1, set(setting, 99)), Err(unsupported));
+    assert_eq!(cluster.admin(1, set(Setting::SiblingsMax, 7)), Ok(()));
+    assert_eq!(cluster.admin(1, set(Setting::W, 3)), Ok(()));
     cluster.restart(0, Level::V2);
-    assert_eq!(cluster.admin(1, set(parameter, 99)), Ok(()));
+    assert_eq!(cluster.admin(1, set(setting, 99)), Ok(()));
     cluster.run_for(Duration::from_secs(5));
     for id in 0..3 {
         cluster.restart(id, Level::V2);
-        let config = cluster.node(id).versioned_config().config;
-        let values = [parameter, Parameter::SIBLINGS_MAX, Parameter::W].map(|p| config.get(p));
+        let settings = cluster.node(id).settings();
+        let values = [setting, Setting::SiblingsMax, Setting::W].map(|p| settings.get(p));
         assert_eq!(values, [99, 7, 3]);
     }
 }

@@ -10,14 +10,13 @@ use std::time::Duration;
 use ringlab_core::cluster::driver::{Driver, Interceptor};
 use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
 use ringlab_core::store::model::pair::{Key, Value};
-use ringlab_core::store::model::settings::Settings;
+use ringlab_core::store::model::settings::{Setting, Settings};
 use ringlab_core::store::node::{NodeResources, StartOptions};
 use ringlab_core::store::protocol::contents::{AntiEntropyMessage, Message};
 use ringlab_core::store::protocol::layout::{Layout, MembershipChange};
 use ringlab_core::store::storage::disk::MemoryDisk;
 use ringlab_core::store::{
-    AdminCommand, AdminError, Effect, Event, Input, Level, Node, Outcome, Parameter, Request,
-    RequestId, Timer,
+    AdminCommand, AdminError, Effect, Event, Input, Level, Node, Outcome, Request, RequestId, Timer,
 };
 use ringlab_core::time::Instant;
 
@@ -174,8 +173,8 @@ impl Cluster {
         edit(&mut self.disks[id as usize].borrow_mut());
     }
 
-    pub(super) fn configure(&mut self, parameter: Parameter, value: u64) {
-        let command = AdminCommand::Configure([(parameter, value)].into());
+    pub(super) fn configure(&mut self, setting: Setting, value: u64) {
+        let command = AdminCommand::Configure([(setting, value)].into());
         assert_eq!(self.admin(0, command), Ok(()));
         self.run_for(Duration::from_secs(1));
     }
@@ -205,8 +204,8 @@ impl Cluster {
     /// Has tombstones purged within seconds.
     pub(super) fn shorten_grace(&mut self) {
         let values = [
-            (Parameter::HINT_LIFETIME, 1_000),
-            (Parameter::TOMBSTONE_GRACE, 2_000),
+            (Setting::HintLifetime, 1_000),
+            (Setting::TombstoneGrace, 2_000),
         ];
         assert_eq!(
             self.admin(0, AdminCommand::Configure(values.into())),

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use ringlab_core::store::model::settings::Strictness;
+use ringlab_core::store::model::settings::{Setting, Strictness};
 use ringlab_core::store::protocol::Options;
-use ringlab_core::store::{Condition, ETag, Outcome, Parameter, Refusal, Request};
+use ringlab_core::store::{Condition, ETag, Outcome, Refusal, Request};
 
 use super::cluster::{Cluster, key, put};
 
@@ -116,7 +116,7 @@ fn quorums_that_need_not_overlap_are_refused() {
         let request = create.clone().with_options(options);
         assert_eq!(cluster.request(0, request), UNSUPPORTED);
     }
-    cluster.configure(Parameter::W, 1);
+    cluster.configure(Setting::W, 1);
     let request = create.clone().with_options(quorums(3, 3));
     assert_eq!(cluster.request(0, request), UNSUPPORTED);
     assert_eq!(cluster.values(0, "cart"), [""; 0]);

@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use ringlab_core::store::model::pair::Value;
+use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::model::version::{Dot, Siblings, VersionVector};
-use ringlab_core::store::{AdminCommand, Level, Outcome, Parameter, Refusal, Request};
+use ringlab_core::store::{AdminCommand, Level, Outcome, Refusal, Request};
 
 use super::cluster::{Cluster, key, put};
 
@@ -71,8 +72,8 @@ fn repair_revives_neither_the_value_nor_an_older_one() {
 #[test]
 fn an_expired_record_is_purged_like_a_deleted_one() {
     let mut cluster = Cluster::new(3);
-    cluster.configure(Parameter::HINT_LIFETIME, 1_000);
-    cluster.configure(Parameter::TOMBSTONE_GRACE, 2_000);
+    cluster.configure(Setting::HintLifetime, 1_000);
+    cluster.configure(Setting::TombstoneGrace, 2_000);
     cluster.request(0, session("ada"));
     cluster.run_for(2 * TTL);
     for node in 0..3 {

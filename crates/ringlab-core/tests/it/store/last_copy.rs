@@ -10,13 +10,13 @@ use std::time::Duration;
 use ringlab_core::cluster::driver::Driver;
 use ringlab_core::ring::{NodeId, Ring, Weight};
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::model::settings::Settings;
+use ringlab_core::store::model::settings::{Setting, Settings};
 use ringlab_core::store::node::{NodeResources, StartError};
 use ringlab_core::store::offline::{OfflineScan, Source};
 use ringlab_core::store::protocol::NodeState;
 use ringlab_core::store::protocol::layout::{Layout, MembershipChange};
 use ringlab_core::store::storage::disk::{Disk, DiskError, MemoryDisk, Operation};
-use ringlab_core::store::{AdminCommand, Input, Node, Outcome, Parameter, Request, RequestId};
+use ringlab_core::store::{AdminCommand, Input, Node, Outcome, Request, RequestId};
 
 use super::cluster::{key, put, spec};
 
@@ -362,7 +362,7 @@ fn only_node_with_journal_entries() -> Cluster {
     let mut cluster = Cluster::new(1);
     // An idle node compacts its journal after the first change.
     for limit in [16, 17] {
-        let change = AdminCommand::Configure([(Parameter::SIBLINGS_MAX, limit)].into());
+        let change = AdminCommand::Configure([(Setting::SiblingsMax, limit)].into());
         let result = cluster.driver.administer(NodeId(0), change, MINUTE);
         assert_eq!(result, Some(Ok(())));
     }

@@ -5,10 +5,10 @@ use std::time::Duration;
 use ringlab_core::ring::TokenRange;
 use ringlab_core::ring::hash::{Token, token};
 use ringlab_core::store::model::quorum::QuorumConfig;
-use ringlab_core::store::model::settings::Settings;
+use ringlab_core::store::model::settings::{Setting, Settings};
 use ringlab_core::store::protocol::layout::MembershipChange;
 use ringlab_core::store::storage::disk::{Disk, MemoryDisk};
-use ringlab_core::store::{AdminCommand, AdminError, Level, Outcome, Parameter, Request};
+use ringlab_core::store::{AdminCommand, AdminError, Level, Outcome, Request};
 
 use super::cluster::{Cluster, key, put};
 
@@ -117,7 +117,7 @@ fn damage_to_two_replicas_is_reported_and_to_one_is_harmless() {
 #[test]
 fn a_cluster_with_fewer_than_n_nodes_reports_the_loss_of_an_earlier_write() {
     let mut cluster = Cluster::new(3);
-    cluster.configure(Parameter::ANTI_ENTROPY, 0);
+    cluster.configure(Setting::AntiEntropy, 0);
     cluster.isolated.insert(1);
     cluster.write(0, put("late", "v"));
     cluster.run_for(2 * SECOND);
@@ -156,7 +156,7 @@ fn two_nodes_that_have_always_stored_every_write_report_no_loss() {
 #[test]
 fn two_nodes_report_the_loss_of_a_write_from_before_w_was_raised() {
     let mut cluster = Cluster::new(2);
-    cluster.configure(Parameter::ANTI_ENTROPY, 0);
+    cluster.configure(Setting::AntiEntropy, 0);
     let mut sizes = Settings::DEFAULT.quorum_config();
     (sizes.replication.n, sizes.w) = (2, 1);
     change_quorums(&mut cluster, sizes);

@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::storage::disk::Disk;
-use ringlab_core::store::{AdminCommand, AdminError, Level, Outcome, Parameter};
+use ringlab_core::store::{AdminCommand, AdminError, Level, Outcome};
 
 use super::cluster::{Cluster, put};
 
@@ -78,7 +79,7 @@ fn repair_completes_only_with_every_peer() {
 #[test]
 fn repair_needs_anti_entropy() {
     let mut cluster = Cluster::new(3);
-    let off = AdminCommand::Configure([(Parameter::ANTI_ENTROPY, 0)].into());
+    let off = AdminCommand::Configure([(Setting::AntiEntropy, 0)].into());
     cluster.admin(0, off).unwrap();
     let refused = cluster.admin(0, AdminCommand::Repair);
     assert_eq!(refused, Err(AdminError::RepairDisabled));

@@ -1,7 +1,8 @@
 //! Write options and limits.
 
+use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::protocol::Options;
-use ringlab_core::store::{AdminCommand, Level, Outcome, Parameter, Refusal, Request};
+use ringlab_core::store::{AdminCommand, Level, Outcome, Refusal, Request};
 
 use super::cluster::{Cluster, key, put};
 
@@ -41,7 +42,7 @@ fn a_replacing_write_may_be_stored_only_once_its_read_has_succeeded() {
 #[test]
 fn siblings_are_limited_in_bytes_but_can_always_be_resolved() {
     let mut cluster = Cluster::new(3);
-    let limit = AdminCommand::Configure([(Parameter::SIBLING_BYTES_MAX, 6)].into());
+    let limit = AdminCommand::Configure([(Setting::SiblingBytesMax, 6)].into());
     assert_eq!(cluster.admin(0, limit), Ok(()));
     cluster.request(0, put("cart", "tea"));
     cluster.request(0, put("cart", "jam"));

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::offline::{OfflineScan, Source};
 use ringlab_core::store::protocol::Options;
 use ringlab_core::store::storage::disk::MemoryDisk;
-use ringlab_core::store::{Level, Outcome, Parameter, Request};
+use ringlab_core::store::{Level, Outcome, Request};
 
 use super::cluster::{Cluster, key, put};
 
@@ -277,7 +278,7 @@ fn a_copy_that_served_alone_reports_a_possible_loss() {
 #[test]
 fn hints_that_could_revive_deleted_values_are_set_aside() {
     let mut cluster = Cluster::new(4);
-    cluster.configure(Parameter::STRICTNESS, 1);
+    cluster.configure(Setting::Strictness, 1);
     let replicas = cluster.replicas("hinted");
     let fallback = (0..4).find(|id| !replicas.contains(id)).unwrap();
     cluster.isolated.insert(replicas[2]);

@@ -5,7 +5,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab_core::store::Parameter;
+use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::storage::disk::Disk;
 
 use super::cluster::{Cluster, put};
@@ -14,8 +14,8 @@ use super::cluster::{Cluster, put};
 fn a_trickle_of_writes_rewrites_no_file_until_it_ends() {
     // One node is no replica of the key, and only journals the checkpoints of the others.
     let mut cluster = Cluster::new(4);
-    cluster.configure(Parameter::MEMTABLE_BYTES, 16 << 20);
-    cluster.configure(Parameter::LOG_SEGMENT_BYTES, 16 << 20);
+    cluster.configure(Setting::MemtableBytes, 16 << 20);
+    cluster.configure(Setting::LogSegmentBytes, 16 << 20);
     let files = |cluster: &Cluster| [0, 1, 2, 3].map(|id| cluster.snapshot(id).list().unwrap());
     for pause in [200, 3_000].map(Duration::from_millis) {
         cluster.write(0, put("key", ""));

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::{fs, io};
 
 use ringlab_core::ring::{NodeId, Ring};
-use ringlab_core::store::Config;
+use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::ClusterId;
 use ringlab_core::store::protocol::layout::Layout;
 
@@ -26,7 +26,7 @@ pub(super) fn begin(
     path: &Path,
     cluster: ClusterId,
     nodes: Option<u32>,
-    settings: Config,
+    settings: Settings,
     founding: Option<Founding>,
 ) -> Result<Manifest, Error> {
     let staging = path.join(STAGING);
@@ -90,7 +90,7 @@ fn create(
     staging: &Path,
     cluster: ClusterId,
     nodes: u32,
-    settings: Config,
+    settings: Settings,
 ) -> Result<Manifest, Error> {
     if staging.exists() {
         fs::remove_dir_all(staging).map_err(|error| Error::data(staging, error))?;
@@ -98,7 +98,7 @@ fn create(
     let ids = (1..=nodes).map(NodeId);
     let ring = Ring::with_nodes(VIRTUAL_NODES, ids.clone().map(default_spec))
         .map_err(|error| Error::Config(error.to_string()))?;
-    let layout = Layout::settled(1, ring.into(), settings.settings().quorum_config());
+    let layout = Layout::settled(1, ring.into(), settings.quorum_config());
     let mut manifest = Manifest::new(cluster);
     for id in ids {
         NodeDir::new(staging, manifest.cluster, id).create(settings, layout.clone())?;

@@ -11,15 +11,15 @@ const HEADER: &str = "| Name | Default | Allowed | Level | Meaning | Source of t
 fn the_manual_lists_every_setting() {
     let page = fs::read_to_string(PAGE).unwrap();
     let mut expected = format!("{}{HEADER}", page.split_once(HEADER).unwrap().0);
-    for parameter in Parameter::all() {
+    for setting in Setting::ALL {
         let SettingEntry {
             name,
             default,
             allowed,
             description,
             ..
-        } = entry(parameter, &Config::default());
-        let (level, source) = (parameter.level(), parameter.source());
+        } = entry(setting, &Settings::default());
+        let (level, source) = (setting.level(), setting.source());
         expected +=
             &format!("| `{name}` | {default} | {allowed} | {level} | {description} | {source} |\n");
     }

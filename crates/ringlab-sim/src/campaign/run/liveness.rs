@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use ringlab_core::ring::{NodeId, NodeSpec, Ring};
 use ringlab_core::store::model::health::Health;
-use ringlab_core::store::model::settings::{AntiEntropy, Epoch, Setting, TABLE, TOMBSTONE_GRACE};
+use ringlab_core::store::model::settings::{AntiEntropy, Epoch, Setting, TOMBSTONE_GRACE};
 use ringlab_core::store::protocol::NodeState;
 use ringlab_core::store::protocol::layout::{Layout, Stage};
 use ringlab_core::time::Instant;
@@ -121,12 +121,13 @@ impl Run<'_> {
         self.settle(now + grace * 5 / 2)
     }
 
-    /// Requests the initial values of the selected settings, but with anti-entropy off.
+    /// Requests the initial values of the selected settings, but with anti-entropy off. It leaves
+    /// `sibling-bytes-max` alone, which [`push_settings`](Self::push_settings) resets.
     fn restore_settings(&mut self, is_selected: impl Fn(Setting) -> bool) {
         let initial = self.trial.setup.settings;
-        let settings = TABLE.iter().map(|row| row.setting);
+        let settings = Setting::ALL.into_iter();
         let values = settings
-            .filter(|&setting| is_selected(setting))
+            .filter(|&setting| is_selected(setting) && setting != Setting::SiblingBytesMax)
             .map(|setting| {
                 let is_anti_entropy = setting == Setting::AntiEntropy;
                 (

@@ -1,10 +1,10 @@
 //! The simulated operator, who turns script steps into membership and settings requests.
 
 use ringlab_core::ring::{NodeId, NodeSpec, Weight, Zone};
+use ringlab_core::store::AdminCommand;
 use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::protocol::NodeState;
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::{AdminCommand, Parameter};
 
 use crate::campaign::fault::NodeIndex;
 use crate::campaign::script::MembershipAction;
@@ -117,7 +117,7 @@ impl Operator {
     pub(super) fn limit_sibling_bytes(&self, cluster: &mut Cluster) {
         let contact = cluster.nodes().find(is_live).map(Node::id);
         if let Some(contact) = contact {
-            let change = [(Parameter::SIBLING_BYTES_MAX, SIBLING_BYTES_LIMIT)];
+            let change = [(Setting::SiblingBytesMax, SIBLING_BYTES_LIMIT)];
             cluster.command(contact, AdminCommand::Configure(change.into()));
         }
     }

@@ -165,9 +165,13 @@ impl Choices {
 impl fmt::Display for Choice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (index, &(setting, value)) in self.0.iter().enumerate() {
-            let row = setting.row();
             let separator = if index == 0 { "" } else { ", " };
-            write!(f, "{separator}{} {}", row.name, row.text(value))?;
+            write!(
+                f,
+                "{separator}{} {}",
+                setting.name(),
+                setting.unit().text(value)
+            )?;
         }
         Ok(())
     }
@@ -180,18 +184,17 @@ mod tests {
 
     use std::collections::BTreeSet;
 
-    use ringlab_core::store::model::settings::{Settings, TABLE};
+    use ringlab_core::store::model::settings::Settings;
 
     use super::*;
 
     #[test]
     fn choices_are_valid_and_cover_all_settings() {
-        let mut covered = BTreeSet::from([HintLifetime, TombstoneGrace]);
+        let mut covered = BTreeSet::from([HintLifetime, TombstoneGrace, Setting::SiblingBytesMax]);
         for choice in FAMILIES.iter().flat_map(|family| family.choices) {
             covered.extend(choice.0.iter().map(|(setting, _)| *setting));
             assert!(Settings::DEFAULT.with(choice.0).is_ok(), "{choice}");
         }
-        let all: BTreeSet<Setting> = TABLE.iter().map(|row| row.setting).collect();
-        assert_eq!(covered, all);
+        assert_eq!(covered, Setting::ALL.into());
     }
 }

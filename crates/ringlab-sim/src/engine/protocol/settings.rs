@@ -14,7 +14,7 @@ pub struct CurrentSettings {
     pub nodes: u32,
     /// The layout version used for reads, which determines N, R, W and the spread.
     pub layout: u64,
-    /// Every setting, in the order of [`TABLE`](super::TABLE).
+    /// Every setting, in the order of [`Setting::ALL`].
     pub all: Vec<CurrentSetting>,
 }
 

@@ -12,13 +12,7 @@ use crate::engine::protocol::{Answer, ClusterSpec, Command, Request, User};
 
 #[test]
 fn stepping_produces_same_history() {
-    let engine = || {
-        Engine::new(
-            ClusterSpec::fresh(7),
-            &Default::default(),
-            Arc::new(Keyspace::default()),
-        )
-    };
+    let engine = || Engine::new(ClusterSpec::fresh(7), Arc::new(Keyspace::default()));
     let (mut batched, mut stepped) = (engine().unwrap(), engine().unwrap());
     let request = Request::Put {
         key: b"cart".to_vec(),

@@ -179,7 +179,7 @@ fn rejects_duplicate_and_reserved_names() {
         ..ClusterSpec::fresh(1)
     };
     spec.nodes[1].name = spec.nodes[0].name.clone();
-    let error = Engine::new(spec, &Default::default(), keyspace(KEYS)).unwrap_err();
+    let error = Engine::new(spec, keyspace(KEYS)).unwrap_err();
     assert!(matches!(
         error,
         CommandError::Situation(SpecError::NameTwice(_))
@@ -189,7 +189,7 @@ fn rejects_duplicate_and_reserved_names() {
         ..ClusterSpec::fresh(1)
     };
     taken.nodes[0].name = COORDINATOR_NAME.parse().unwrap();
-    let error = Engine::new(taken, &Default::default(), keyspace(KEYS)).unwrap_err();
+    let error = Engine::new(taken, keyspace(KEYS)).unwrap_err();
     assert!(matches!(error, CommandError::Ring(RingError::NameTaken(_))));
 }
 

@@ -4,7 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
-use crate::engine::protocol::{CurrentSetting, CurrentSettings, Fault, TABLE};
+use crate::engine::protocol::{CurrentSetting, CurrentSettings, Fault};
 
 /// Long enough for a setting to reach every node.
 const PROPAGATION_TIME: Duration = Duration::from_millis(20);
@@ -20,11 +20,10 @@ fn current_setting(engine: &mut Engine, setting: Setting) -> CurrentSetting {
 /// Returns a different value for `setting` that is consistent with the other settings.
 fn different_value(engine: &Engine, setting: Setting) -> u64 {
     let current = engine.spec.settings.get(setting);
-    let row = setting.row();
     match setting {
         Setting::BucketCount => 2 * current,
         Setting::GossipInterval => current + 1,
-        _ if current > row.least => current - 1,
+        _ if current > setting.minimum() => current - 1,
         _ => current + 1,
     }
 }
@@ -34,8 +33,7 @@ fn every_setting_changes_at_runtime() {
     let mut engine = engine();
     run(&mut engine, [put("kept", "always")]);
     let (mut epoch, mut layout) = (0, 0);
-    for row in &TABLE {
-        let setting = row.setting;
+    for setting in Setting::ALL {
         let value = different_value(&engine, setting);
         run(&mut engine, [set(setting, value)]);
         engine.advance(PROPAGATION_TIME);
@@ -55,16 +53,16 @@ fn every_setting_changes_at_runtime() {
             current_setting(&mut engine, setting),
             expected,
             "{}",
-            row.name
+            setting.name()
         );
         let current = current_settings(&mut engine);
         assert_eq!(
             (current.epoch, current.layout),
             (epoch, layout),
             "{}",
-            row.name
+            setting.name()
         );
-        assert_eq!((current.taken, current.nodes), (8, 8), "{}", row.name);
+        assert_eq!((current.taken, current.nodes), (8, 8), "{}", setting.name());
         assert_eq!(
             full_snapshot(&mut engine).undo,
             Some(UndoAction::Set(setting, value))
@@ -74,7 +72,7 @@ fn every_setting_changes_at_runtime() {
                 node.settings().get(setting),
                 value,
                 "{} on {:?}",
-                row.name,
+                setting.name(),
                 node.id()
             );
         }
@@ -82,7 +80,7 @@ fn every_setting_changes_at_runtime() {
             answer_to(&mut engine, get("kept")),
             values(&["always"]),
             "{}",
-            row.name
+            setting.name()
         );
     }
     assert_holds_owned_keys(&mut engine);

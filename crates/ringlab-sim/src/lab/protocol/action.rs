@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::{ConfigError, Parameter};
+use ringlab_core::store::model::settings::{Setting, SettingError};
 use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
@@ -41,8 +41,8 @@ pub enum Action {
     Call(Box<Call>),
     /// Notes that the application's test failed.
     Fail(TestFailure),
-    /// Changes the setting with this name to a value in its unit. Unlike [`Command::Set`], it can
-    /// name every setting. See [`Action::set`].
+    /// Changes the setting with this name to a value in its unit. Links use this form for
+    /// `sibling-bytes-max`, and [`Command::Set`] for the others. See [`Action::set`].
     Set(String, u64),
     /// Sends a request like [`Command::Request`], and holds each message that the coordinator and the
     /// replicas then send for it. The read that fetches a write's causal context is not held.
@@ -197,12 +197,12 @@ impl Default for Workload {
 }
 
 impl Action {
-    /// Returns the action that changes a setting, in the form that the most releases can replay.
+    /// Returns the action that changes a setting, in the form that links use for it.
     #[must_use]
-    pub fn set(parameter: Parameter, value: u64) -> Self {
-        match parameter.setting() {
-            Some(setting) => Command::Set(vec![(setting, value)]).into(),
-            None => Self::Set(parameter.name().to_owned(), value),
+    pub fn set(setting: Setting, value: u64) -> Self {
+        match setting {
+            Setting::SiblingBytesMax => Self::Set(setting.name().to_owned(), value),
+            _ => Command::Set(vec![(setting, value)]).into(),
         }
     }
 
@@ -260,7 +260,7 @@ impl Action {
             | Self::Hold(..)
             | Self::Decide(..)
             | Self::Release => Ok(()),
-            Self::Set(ref name, _) => Ok(Parameter::from_name(name).map(drop)?),
+            Self::Set(ref name, value) => Ok(Setting::from_name(name)?.check(value)?),
             Self::Call(ref call) => call.check(),
             Self::Fail(ref failure) => failure.check(),
             Self::Workload(workload) => workload.check(),
@@ -272,8 +272,8 @@ impl Action {
     }
 }
 
-impl From<ConfigError> for LabError {
-    fn from(error: ConfigError) -> Self {
+impl From<SettingError> for LabError {
+    fn from(error: SettingError) -> Self {
         Self::Setting(error.to_string())
     }
 }

@@ -78,7 +78,7 @@ pub struct Frame {
     /// What the application under test did, if the run has one.
     #[serde(default)]
     pub test: Option<TestReport>,
-    /// Every setting, in the order of [`Parameter::all`](ringlab_core::store::Parameter::all).
+    /// Every setting, in the order of [`Setting::ALL`](crate::engine::protocol::Setting::ALL).
     #[serde(default)]
     pub settings: Vec<SettingState>,
     /// The nodes that hold hints and how many each holds, in id order.

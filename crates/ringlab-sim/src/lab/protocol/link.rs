@@ -13,7 +13,6 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_zlib_with_limit};
-use ringlab_core::store::{Config, ConfigError, Parameter};
 use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
@@ -70,7 +69,7 @@ pub struct Link {
     pub actions: Vec<TimedAction>,
     /// The time to replay to. No action is later.
     pub at: Instant,
-    /// The settings at time zero that `spec` cannot hold, where they differ from their defaults.
+    /// Where an encoded link has the `sibling-bytes-max` of `spec`. It is empty at any other time.
     #[serde(default)]
     pub(crate) later_settings: BTreeMap<String, u64>,
     /// The [packed](crate::dataset::packed) keys that `spec` names, if the user chose to share them.
@@ -166,37 +165,12 @@ impl Link {
         }
     }
 
-    /// Returns the link with all settings at time zero taken from `config`.
-    #[must_use]
-    pub fn with_config(mut self, config: &Config) -> Self {
-        self.spec.settings.chosen.clear();
-        self.later_settings.clear();
-        for parameter in Parameter::all() {
-            let value = config.get(parameter);
-            match parameter.setting() {
-                _ if value == parameter.default() => None,
-                Some(setting) => self.spec.settings.chosen.insert(setting, value),
-                None => self.later_settings.insert(parameter.to_string(), value),
-            };
-        }
-        self
-    }
-
     /// Makes the link name other keys, at time zero and in each cluster that an action opens.
     pub fn set_keys(&mut self, keys: &KeySource) {
         self.spec.keys = keys.clone();
         for timed in &mut self.actions {
             timed.set_keys(keys);
         }
-    }
-
-    /// Returns all settings at time zero.
-    pub(crate) fn config(&self) -> Result<Config, LinkError> {
-        let settings = self.spec.settings.store().map_err(SpecError::Setting)?;
-        let parse = |(name, &value): (&String, _)| Ok((Parameter::from_name(name)?, value));
-        let later: Result<Vec<_>, ConfigError> = self.later_settings.iter().map(parse).collect();
-        let config = later.and_then(|later| Config::from(settings).with(&later));
-        Ok(config.map_err(LabError::from)?)
     }
 
     /// Returns the default start: [`ClusterSpec::fresh`] with light traffic, sloppy quorums,
@@ -249,11 +223,16 @@ impl Link {
 
     fn encode(&self, limits: Limits) -> Result<String, LinkError> {
         self.check()?;
-        let json = serde_json::to_vec(self).map_err(|_| LinkError::Broken)?;
+        let mut stored = self.clone();
+        let limit = Setting::SiblingBytesMax;
+        if let Some(value) = stored.spec.settings.chosen.remove(&limit) {
+            stored.later_settings.insert(limit.to_string(), value);
+        }
+        let json = serde_json::to_vec(&stored).map_err(|_| LinkError::Broken)?;
         if json.len() > limits.json_bytes {
             return Err(limits.error);
         }
-        let prefix = self.prefix();
+        let prefix = stored.prefix();
         let mut packed = URL_SAFE_NO_PAD.encode(compress_to_vec_zlib(&json, COMPRESSION_LEVEL));
         if let Some(keys) = &self.keys {
             packed = format!("{packed}.{keys}");
@@ -322,6 +301,10 @@ impl Link {
             _ => LinkError::Broken,
         })?;
         let mut link: Self = serde_json::from_slice(&json).map_err(|_| LinkError::Broken)?;
+        for (name, value) in std::mem::take(&mut link.later_settings) {
+            let setting = Setting::from_name(&name).map_err(SpecError::Setting)?;
+            link.spec.settings.chosen.insert(setting, value);
+        }
         if let Some(packed) = keys {
             let found = unpack(packed).ok_or(LinkError::Broken)?.total().keys;
             if !matches!(link.spec.keys, KeySource::Own { keys, .. } if keys == found) {
@@ -336,7 +319,6 @@ impl Link {
     /// Checks the limits. The engine checks each command when it is replayed.
     pub(crate) fn check(&self) -> Result<(), LinkError> {
         self.spec.check()?;
-        self.config()?;
         self.workload.check()?;
         check_range(
             "the length of the view",

@@ -1,7 +1,6 @@
 //! Short descriptions of actions, for markers, branches and buttons.
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::Parameter;
 
 use crate::engine::Engine;
 use crate::engine::protocol::{Command, Fault, NewNode, Request, Setting};
@@ -79,7 +78,7 @@ pub(crate) fn command_label(command: &Command, engine: &Engine) -> String {
         }
         Command::Rezone(node, zone) => format!("Move {} to zone {zone}", engine.name_of(*node)),
         Command::Set(values) => match values[..] {
-            [(setting, value)] => set_label(setting.row().name, value),
+            [(setting, value)] => set_label(setting.name(), value),
             [(Setting::N, 1), (Setting::R, _), (Setting::W, _)] => "Keep 1 copy".to_owned(),
             [(Setting::N, n), (Setting::R, _), (Setting::W, _)] => format!("Keep {n} copies"),
             _ => format!("Change {} settings", values.len()),
@@ -97,8 +96,8 @@ pub(crate) fn command_label(command: &Command, engine: &Engine) -> String {
 }
 
 fn set_label(name: &str, value: u64) -> String {
-    match Parameter::from_name(name) {
-        Ok(parameter) => format!("Set {name} to {}", parameter.unit().text(value)),
+    match Setting::from_name(name) {
+        Ok(setting) => format!("Set {name} to {}", setting.unit().text(value)),
         Err(error) => error.to_string(),
     }
 }

@@ -145,7 +145,7 @@ fn seeking_returns_to_every_earlier_state() {
 #[test]
 fn without_traffic_the_history_is_the_engines() {
     let mut lab = lab(0);
-    let mut engine = Engine::new(lab.link().spec, &Config::default(), keyspace(KEYS)).unwrap();
+    let mut engine = Engine::new(lab.link().spec, keyspace(KEYS)).unwrap();
     for command in [put(User::Ada, "cart", "tea"), add_node()] {
         lab.then(command.clone(), 8);
         engine.handle(command);

@@ -8,15 +8,15 @@ use ringlab_core::store::Level;
 use super::*;
 use crate::engine::protocol::Answer;
 
-const LIMIT: Parameter = Parameter::SIBLING_BYTES_MAX;
+const LIMIT: Setting = Setting::SiblingBytesMax;
 
 fn assert_limit(lab: &mut Lab, expected: u64) {
     let frame = lab.wait(1);
-    let mut shown = Parameter::all().zip(frame.settings);
-    let (_, state) = shown.find(|(parameter, _)| *parameter == LIMIT).unwrap();
+    let mut shown = Setting::ALL.into_iter().zip(frame.settings);
+    let (_, state) = shown.find(|(setting, _)| *setting == LIMIT).unwrap();
     assert_eq!((state.requested, state.value), (expected, expected));
     for node in lab.engine().cluster().nodes() {
-        assert_eq!(node.versioned_config().config.get(LIMIT), expected);
+        assert_eq!(node.settings().get(LIMIT), expected);
     }
 }
 

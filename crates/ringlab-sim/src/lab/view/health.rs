@@ -111,7 +111,7 @@ fn count_keys(engine: &Engine, health: &Health) -> ClusterHealth {
         below_write_quorum: keys(&health.no_write_quorum),
         without_replica: keys(&health.no_replica),
         unavailable: keys(&health.unreadable.union(&health.unwritable)),
-        is_sloppy: engine.config().settings().strictness == Strictness::Sloppy,
+        is_sloppy: engine.settings().strictness == Strictness::Sloppy,
         replicas_limit: (replicas < wanted).then_some(replicas),
         ..ClusterHealth::default()
     }

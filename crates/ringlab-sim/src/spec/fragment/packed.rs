@@ -48,7 +48,7 @@ impl From<&ClusterSpec> for SpecV2 {
             next_id,
             writes,
         } = spec.clone();
-        let named = |(setting, value): (Setting, u64)| (setting.row().name.to_owned(), value);
+        let named = |(setting, value): (Setting, u64)| (setting.name().to_owned(), value);
         Self {
             seed,
             virtual_nodes: settings.virtual_nodes,

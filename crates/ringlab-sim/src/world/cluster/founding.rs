@@ -8,7 +8,7 @@ use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::node::held_ranges;
 use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::store::storage::{LsmSettings, RangeSet};
-use ringlab_core::store::{Input, Level, Parameter};
+use ringlab_core::store::{Input, Level};
 use ringlab_core::time::Instant;
 
 use super::hosts::cells_by_owner;
@@ -39,17 +39,12 @@ impl Cluster {
     }
 
     /// Starts a cluster for an engine, as if it had been running for a while: its nodes do not begin
-    /// by comparing their data. `later` has the settings that `origin` lacks.
-    pub(crate) fn running(
-        origin: InitialState,
-        later: &[(Parameter, u64)],
-        now: Instant,
-        seed: u64,
-    ) -> Self {
+    /// by comparing their data.
+    pub(crate) fn running(origin: InitialState, now: Instant, seed: u64) -> Self {
         let (world, store) = (WorldOptions::DATA_CENTRE, LsmSettings::SMALL);
         let startup = Startup::latest();
         let mut cluster = Self::without_nodes(&origin, world, now, seed, store, startup);
-        for id in cluster.add_founders(origin, 0, later) {
+        for id in cluster.add_founders(origin, 0) {
             let mut effects = Vec::new();
             if let Some(host) = cluster.hosts.get_mut(&id) {
                 host.node
@@ -76,7 +71,7 @@ impl Cluster {
     }
 
     fn start_founders(&mut self, origin: InitialState, layout_version: u64) {
-        let founders = self.add_founders(origin, layout_version, &[]);
+        let founders = self.add_founders(origin, layout_version);
         for &id in &founders {
             self.handle(id, Input::Start);
         }
@@ -86,19 +81,14 @@ impl Cluster {
     }
 
     /// Creates the nodes with their data, and returns their ids. They have yet to be started.
-    fn add_founders(
-        &mut self,
-        origin: InitialState,
-        layout_version: u64,
-        later: &[(Parameter, u64)],
-    ) -> Vec<NodeId> {
+    fn add_founders(&mut self, origin: InitialState, layout_version: u64) -> Vec<NodeId> {
         let (ring, settings) = (Arc::new(origin.ring), origin.settings);
         let mut held = held_ranges(&ring, settings.replication);
         let mut cells = cells_by_owner(origin.cells, &ring, settings);
         let layout = Layout::settled(layout_version, ring.clone(), settings.quorum_config());
         let founders: Vec<NodeId> = ring.nodes().map(|node| node.id).collect();
         for &id in &founders {
-            let mut host = self.founding_host(id, layout.clone(), later);
+            let mut host = self.founding_host(id, layout.clone());
             let ranges = held.remove(&id).unwrap_or_default();
             let cells = cells.remove(&id).unwrap_or_default();
             let cells = cells.iter().map(|(key, cell)| (key, cell));

@@ -4,14 +4,14 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::settings::{Setting, SettingError};
 use ringlab_core::store::protocol::NodeState;
 use ringlab_core::store::protocol::contents::{Message, SettingsMessage};
-use ringlab_core::store::{AdminCommand, Input, Parameter};
+use ringlab_core::store::{AdminCommand, Input};
 
 use super::{Cluster, Node};
 
 impl Cluster {
     /// Asks `contact` to change settings, as an operator would.
     pub fn request_settings(&mut self, contact: NodeId, values: &[(Setting, u64)]) {
-        let command = AdminCommand::Configure(Parameter::from_settings(values));
+        let command = AdminCommand::Configure(values.into());
         self.handle(contact, Input::Admin { id: None, command });
     }
 
@@ -37,8 +37,7 @@ impl Cluster {
         let author = (latest.id(), self.now.0);
         let adopted = latest.versioned_settings().next(author, values)?;
         for &from in recipients {
-            let message =
-                Message::Settings(SettingsMessage::Update(Box::new(adopted.into()))).into();
+            let message = Message::Settings(SettingsMessage::Update(Box::new(adopted))).into();
             self.handle(from, Input::Message { from, message });
         }
         Ok(())

@@ -13,7 +13,7 @@ use ringlab_core::store::model::version::ClusterId;
 use ringlab_core::store::node::{NodeResources, StartError, StartOptions};
 use ringlab_core::store::protocol::Random;
 use ringlab_core::store::protocol::layout::Layout;
-use ringlab_core::store::{Input, Level, Parameter};
+use ringlab_core::store::{Input, Level};
 use ringlab_core::time::Instant;
 
 use super::hosts::Host;
@@ -101,16 +101,10 @@ impl Cluster {
         self.start_host(id, host);
     }
 
-    /// Creates a founding member. `later` has the settings that `Settings` lacks.
-    pub(super) fn founding_host(
-        &mut self,
-        id: NodeId,
-        layout: Layout,
-        later: &[(Parameter, u64)],
-    ) -> Host {
+    /// Creates a founding member.
+    pub(super) fn founding_host(&mut self, id: NodeId, layout: Layout) -> Host {
         let disk = self.empty_disk(id);
-        let mut options = self.start_options(id);
-        options.settings = later.to_vec();
+        let options = self.start_options(id);
         let resources = self.resources(disk.clone());
         let node = Node::create(&options, self.settings, layout, resources);
         Host::new(node.expect("the cluster's settings must be valid"), disk)

@@ -4,7 +4,6 @@
 //! of them again, an old context would supersede a write that its client never read. Random actors
 //! rule that out.
 
-use ringlab_core::store::Parameter;
 use ringlab_core::time::Instant;
 
 use super::{Cluster, InitialState};
@@ -12,13 +11,8 @@ use crate::world::session::Session;
 
 impl Cluster {
     /// Starts a cluster at the current time. `seed` must differ from those of all its predecessors.
-    pub(crate) fn successor(
-        &self,
-        origin: InitialState,
-        later: &[(Parameter, u64)],
-        seed: u64,
-    ) -> Self {
-        Self::running(origin, later, self.now, seed)
+    pub(crate) fn successor(&self, origin: InitialState, seed: u64) -> Self {
+        Self::running(origin, self.now, seed)
     }
 
     /// Returns the clients, indexed by user.

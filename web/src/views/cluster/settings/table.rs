@@ -1,6 +1,6 @@
 //! The table of store settings, which can be edited while the cluster runs.
 
-use ringlab_core::store::model::config::Parameter;
+use ringlab_core::store::model::settings::Setting;
 use ringlab_sim::engine::protocol::{Subject, Unit};
 use ringlab_sim::lab::protocol::{Action, SettingState};
 use web_sys::{Event, HtmlSelectElement};
@@ -33,17 +33,16 @@ pub struct Props {
 /// Renders one row per setting, in groups.
 #[component]
 pub fn SettingsTable(props: &Props) -> Html {
-    let row = |(position, parameter): (usize, Parameter)| {
-        // A later setting has no subject. It is never queued, and the headline shows its refusal.
-        let subject = parameter.setting().map(Subject::Setting);
+    let row = |(position, setting): (usize, Setting)| {
+        let subject = Subject::Setting(setting);
         Some(html! {
             <SettingRow
-                key={parameter.name()}
-                {parameter}
+                key={setting.name()}
+                {setting}
                 state={*props.settings.get(position)?}
-                effective={effective(props.effective, parameter)}
-                pending_value={subject.as_ref().and_then(|subject| props.pending.get(subject))}
-                refusal={subject.as_ref().and_then(|subject| props.refusals.reason(subject))}
+                effective={effective(props.effective, setting)}
+                pending_value={props.pending.get(&subject)}
+                refusal={props.refusals.reason(&subject)}
             />
         })
     };
@@ -56,18 +55,18 @@ pub fn SettingsTable(props: &Props) -> Html {
 }
 
 /// Returns the capped value of N, R or W, and `None` for any other setting.
-const fn effective(quorum: Option<(u32, u32, u32)>, parameter: Parameter) -> Option<u32> {
-    match (quorum, parameter) {
-        (Some((n, _, _)), Parameter::N) => Some(n),
-        (Some((_, r, _)), Parameter::R) => Some(r),
-        (Some((_, _, w)), Parameter::W) => Some(w),
+const fn effective(quorum: Option<(u32, u32, u32)>, setting: Setting) -> Option<u32> {
+    match (quorum, setting) {
+        (Some((n, _, _)), Setting::N) => Some(n),
+        (Some((_, r, _)), Setting::R) => Some(r),
+        (Some((_, _, w)), Setting::W) => Some(w),
         _ => None,
     }
 }
 
 #[derive(Clone, PartialEq, Properties)]
 struct RowProps {
-    parameter: Parameter,
+    setting: Setting,
     state: SettingState,
     effective: Option<u32>,
     pending_value: Option<AttrValue>,
@@ -76,20 +75,20 @@ struct RowProps {
 
 #[component]
 fn SettingRow(props: &RowProps) -> Html {
-    let parameter = props.parameter;
-    let default = value_text(parameter, parameter.default());
+    let setting = props.setting;
+    let default = value_text(setting, setting.default());
     html! {
-        <div class="setting" role="group" aria-label={parameter.name()}>
+        <div class="setting" role="group" aria-label={setting.name()}>
             <details>
                 <summary>
-                    <strong>{ parameter.name() }</strong>{ " " }{ state(props) }
-                    <span class="setting-about">{ ui_text::reason(&parameter.description()) }</span>
+                    <strong>{ setting.name() }</strong>{ " " }{ state(props) }
+                    <span class="setting-about">{ ui_text::reason(&setting.description()) }</span>
                 </summary>
                 <p class="muted small">
-                    { format!("Allowed: {}. Default: {default} ({}).", bounds_text(parameter), parameter.source()) }
+                    { format!("Allowed: {}. Default: {default} ({}).", bounds_text(setting), setting.source()) }
                 </p>
             </details>
-            if let Unit::Choice(choices) = parameter.unit() {
+            if let Unit::Choice(choices) = setting.unit() {
                 <Choice {choices} row={props.clone()} />
             } else {
                 <Number ..props.clone() />
@@ -108,7 +107,7 @@ fn state(props: &RowProps) -> Html {
     } = props.state;
     html! {
         if value != requested {
-            <span class="badge warn">{ text::still(&value_text(props.parameter, value)) }</span>
+            <span class="badge warn">{ text::still(&value_text(props.setting, value)) }</span>
         } else if let Some(size) = props.effective.filter(|&size| u64::from(size) < value) {
             <span class="badge warn">{ text::effective(size) }</span>
         } else if since > 0 {
@@ -122,7 +121,7 @@ fn state(props: &RowProps) -> Html {
 #[component]
 fn Number(props: &RowProps) -> Html {
     let engine = use_engine();
-    let setting = props.parameter;
+    let setting = props.setting;
     let name = setting.name();
     let displayed = match &props.pending_value {
         Some(pending_value) => pending_value.clone(),
@@ -148,7 +147,7 @@ fn Number(props: &RowProps) -> Html {
             is_pending={props.pending_value.is_some()}
             {on_commit}
             refusal={props.refusal.clone()}
-            on_edit={setting.setting().map(|setting| engine.on_edit(Subject::Setting(setting))).unwrap_or_default()}
+            on_edit={engine.on_edit(Subject::Setting(setting))}
             hide_label={true}
         />
     }
@@ -165,7 +164,7 @@ struct ChoiceProps {
 fn Choice(props: &ChoiceProps) -> Html {
     let engine = use_engine();
     let RowProps {
-        parameter: setting,
+        setting,
         state,
         pending_value,
         refusal,

@@ -1,20 +1,17 @@
 //! User-facing text of the settings panel.
 
-use ringlab_core::store::model::config::Parameter;
+use ringlab_core::store::model::settings::Setting;
 
 /// The heading of each group, and the first setting of each run of the table that belongs to it. A
 /// new setting joins the run before it.
-pub static GROUPS: [(&str, &[Parameter]); 7] = [
-    ("Replication", &[Parameter::N]),
-    ("Requests", &[Parameter::STRICTNESS]),
-    ("Gossip", &[Parameter::GOSSIP]),
-    ("Anti-entropy", &[Parameter::ANTI_ENTROPY]),
-    (
-        "Versions",
-        &[Parameter::CLOCK_PAIRS, Parameter::SIBLING_BYTES_MAX],
-    ),
-    ("Hints and tombstones", &[Parameter::HINTS_MAX]),
-    ("Disk", &[Parameter::FILTER_ONE_IN]),
+pub static GROUPS: [(&str, &[Setting]); 7] = [
+    ("Replication", &[Setting::N]),
+    ("Requests", &[Setting::Strictness]),
+    ("Gossip", &[Setting::Gossip]),
+    ("Anti-entropy", &[Setting::AntiEntropy]),
+    ("Versions", &[Setting::ClockPairs, Setting::SiblingBytesMax]),
+    ("Hints and tombstones", &[Setting::HintsMax]),
+    ("Disk", &[Setting::FilterOneIn]),
 ];
 
 /// Formats an old value that is still in use.

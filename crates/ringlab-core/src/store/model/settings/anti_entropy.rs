@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::Setting;
+use super::field::Field;
 
 /// Minimum time between the exchanges that a node starts.
 pub const EXCHANGE_INTERVAL_MIN: Duration = Duration::from_millis(100);
@@ -27,8 +28,8 @@ pub const BUCKETS: u32 = 1 << 10;
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AntiEntropy {
-    interval: Duration,
-    buckets: BucketCount,
+    pub(super) interval: Duration,
+    pub(super) buckets: BucketCount,
 }
 
 /// The number of leaves in a Merkle tree: a power of two from 1 to [`BUCKETS_MAX`].
@@ -75,32 +76,20 @@ impl AntiEntropy {
         },
     };
 
-    /// Returns the setting values that enable anti-entropy with `config`, or disable it for `None`.
+    /// Returns the setting values that enable anti-entropy with `settings`, or disable it for `None`.
     #[must_use]
-    pub fn setting_values(config: Option<Self>) -> Vec<(Setting, u64)> {
-        let Some(config) = config else {
+    pub fn setting_values(settings: Option<Self>) -> Vec<(Setting, u64)> {
+        let Some(settings) = settings else {
             return vec![(Setting::AntiEntropy, 0)];
         };
         vec![
             (Setting::AntiEntropy, 1),
             (
                 Setting::AntiEntropyInterval,
-                config.interval.as_millis() as u64,
+                settings.interval.as_millis() as u64,
             ),
-            (Setting::BucketCount, config.buckets.get().into()),
+            (Setting::BucketCount, settings.buckets.get().into()),
         ]
-    }
-
-    /// Replaces the interval. The caller must have validated it.
-    pub(super) const fn with_interval(mut self, interval: Duration) -> Self {
-        self.interval = interval;
-        self
-    }
-
-    /// Replaces the bucket count. The caller must have validated it.
-    pub(super) const fn with_buckets(mut self, buckets: u32) -> Self {
-        self.buckets.exponent = buckets.trailing_zeros() as u8;
-        self
     }
 
     /// Returns the time between the exchanges that a node starts.
@@ -146,6 +135,17 @@ impl BucketCount {
     #[must_use]
     pub const fn exponent(self) -> u8 {
         self.exponent
+    }
+}
+
+impl Field for BucketCount {
+    fn to_value(self) -> u64 {
+        self.get().into()
+    }
+
+    fn from_value(value: u64) -> Self {
+        let exponent = value.trailing_zeros() as u8;
+        Self { exponent }
     }
 }
 

@@ -1,21 +1,22 @@
-//! Errors from parsing and validating settings.
-
-use crate::store::model::config::{ConfigError, Parameter};
+//! Errors from parsing and validating settings. Scenario output depends on their exact wording.
 
 use super::Setting;
+
+/// Maximum number of characters of invalid input to include in an error.
+const INPUT_CHARS_MAX: usize = 64;
 
 /// The reason that a setting was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum SettingError {
     /// No setting has this name.
-    #[error("{}", ConfigError::unknown(name))]
+    #[error("unknown setting {name:?}")]
     Unknown {
         /// The requested name.
         name: String,
     },
     /// The text cannot be parsed in the setting's unit.
-    #[error("{}", ConfigError::Malformed { parameter: Parameter::of(*.setting), text: text.clone() })]
+    #[error("{setting}: cannot parse {text:?}; {}", bounds(*.setting))]
     Spelling {
         /// The rejected setting.
         setting: Setting,
@@ -23,7 +24,7 @@ pub enum SettingError {
         text: String,
     },
     /// The value is outside the setting's range.
-    #[error("{}", ConfigError::OutOfRange { parameter: Parameter::of(*.setting), value: *.asked })]
+    #[error("{setting} is {}; {}", .setting.unit().text(*.asked), bounds(*.setting))]
     OutOfBounds {
         /// The rejected setting.
         setting: Setting,
@@ -31,7 +32,7 @@ pub enum SettingError {
         asked: u64,
     },
     /// The value is not a power of two.
-    #[error("{}", ConfigError::NotPowerOfTwo { parameter: Parameter::of(*.setting), value: *.asked })]
+    #[error("{setting} is {asked}; it must be a power of two")]
     PowerOfTwo {
         /// The rejected setting.
         setting: Setting,
@@ -39,9 +40,10 @@ pub enum SettingError {
         asked: u64,
     },
     /// The value exceeds a limit imposed by another setting.
-    #[error("{}", ConfigError::Conflict {
-        parameter: Parameter::of(*.setting), value: *.asked, max: *.most, limited_by: Parameter::of(*.by),
-    })]
+    #[error(
+        "{setting} is {}; it is at most {}, which is {}{by}",
+        .setting.unit().text(*.asked), .setting.unit().text(*.most), relation(*.setting)
+    )]
     AboveAnother {
         /// The rejected setting.
         setting: Setting,
@@ -53,48 +55,26 @@ pub enum SettingError {
         by: Setting,
     },
     /// The setting is cluster-wide, so a request cannot override it.
-    #[error("{} is cluster-wide and cannot be set per request", .setting.row().name)]
+    #[error("{setting} is cluster-wide and cannot be set per request")]
     OfTheCluster {
         /// The rejected setting.
         setting: Setting,
     },
 }
 
-impl SettingError {
-    /// Converts an error. A setting that level 1 lacks is reported as unknown.
-    pub(crate) fn from_config(error: ConfigError) -> Self {
-        let released = |parameter: Parameter| {
-            let name = parameter.name().to_owned();
-            parameter.setting().ok_or(Self::Unknown { name })
-        };
-        let convert = || {
-            Ok(match error {
-                ConfigError::Unknown { name } => Self::Unknown { name },
-                ConfigError::Malformed { parameter, text } => Self::Spelling {
-                    setting: released(parameter)?,
-                    text,
-                },
-                ConfigError::OutOfRange { parameter, value } => Self::OutOfBounds {
-                    setting: released(parameter)?,
-                    asked: value,
-                },
-                ConfigError::NotPowerOfTwo { parameter, value } => Self::PowerOfTwo {
-                    setting: released(parameter)?,
-                    asked: value,
-                },
-                ConfigError::Conflict {
-                    parameter,
-                    value,
-                    max,
-                    limited_by,
-                } => Self::AboveAnother {
-                    setting: released(parameter)?,
-                    asked: value,
-                    most: max,
-                    by: released(limited_by)?,
-                },
-            })
-        };
-        convert().unwrap_or_else(|unknown| unknown)
+pub(super) fn excerpt(input: &str) -> String {
+    input.chars().take(INPUT_CHARS_MAX).collect()
+}
+
+fn bounds(setting: Setting) -> String {
+    let [min, max] = [setting.minimum(), setting.maximum()].map(|value| setting.unit().text(value));
+    format!("it must be from {min} to {max}")
+}
+
+const fn relation(setting: Setting) -> &'static str {
+    match setting {
+        Setting::ProbeTimeout => "half of ",
+        Setting::HintLifetime => "just below ",
+        _ => "",
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::store::model::config::Parameter;
+use super::Setting;
 
 /// Parameters of the SWIM failure detector.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,10 +23,10 @@ pub struct GossipSettings {
 impl GossipSettings {
     /// The defaults, which match memberlist's LAN configuration.
     pub const DEFAULT: Self = Self {
-        interval: Duration::from_millis(Parameter::GOSSIP_INTERVAL.default()),
-        probe_timeout: Duration::from_millis(Parameter::PROBE_TIMEOUT.default()),
-        indirect_probes: Parameter::INDIRECT_PROBES.default() as u32,
-        suspicion_multiplier: Parameter::SUSPICION_MULTIPLIER.default() as u32,
+        interval: Duration::from_millis(Setting::GossipInterval.default()),
+        probe_timeout: Duration::from_millis(Setting::ProbeTimeout.default()),
+        indirect_probes: Setting::IndirectProbes.default() as u32,
+        suspicion_multiplier: Setting::SuspicionMultiplier.default() as u32,
     };
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::store::model::config::Parameter;
+use super::Setting;
 
 /// Limits on the hints that a node stores and the rate at which it delivers them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,11 +25,11 @@ pub struct HintSettings {
 impl HintSettings {
     /// The defaults. The three-hour lifetime matches Cassandra's `max_hint_window`.
     pub const DEFAULT: Self = Self {
-        count_max: Parameter::HINTS_MAX.default(),
-        bytes_max: Parameter::HINT_BYTES_MAX.default(),
-        per_round: Parameter::HINTS_PER_ROUND.default(),
-        interval: Duration::from_millis(Parameter::HINT_INTERVAL.default()),
-        lifetime: Duration::from_millis(Parameter::HINT_LIFETIME.default()),
+        count_max: Setting::HintsMax.default(),
+        bytes_max: Setting::HintBytesMax.default(),
+        per_round: Setting::HintsPerRound.default(),
+        interval: Duration::from_millis(Setting::HintInterval.default()),
+        lifetime: Duration::from_millis(Setting::HintLifetime.default()),
     };
 
     /// Caps the lifetime at half the tombstone grace period, with a minimum of one millisecond.

@@ -1,96 +1,27 @@
-//! Identifiers of the settings, with lookup by name and value parsing.
+//! Looks up a setting's entry in the table, and parses and validates its values.
 
-use crate::store::model::config::{ConfigError, Parameter};
+use std::fmt;
 
-use super::{Row, SettingError, TABLE};
+use crate::store::model::level::Level;
 
-/// Identifies a setting. The discriminant is the setting's index in [`TABLE`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub enum Setting {
-    /// `n`: number of replicas of each key.
-    N,
-    /// `r`: replies required for a read.
-    R,
-    /// `w`: acknowledgements required for a write.
-    W,
-    /// `spread`: replica selection: the next nodes on the ring, or distinct zones first.
-    Spread,
-    /// `strictness`: whether fallbacks count towards a quorum.
-    Strictness,
-    /// `read-repair`: whether a read repairs stale replicas after or before replying.
-    ReadRepair,
-    /// `merge`: how concurrent versions are resolved.
-    Merge,
-    /// `hedge-percentile`: latency percentile after which a read asks more than R replicas; 0 asks
-    /// all at once.
-    HedgePercentile,
-    /// `request-deadline`: how long a request waits for replies.
-    RequestDeadline,
-    /// `fallback-patience`: how long to wait for a replica before trying a fallback.
-    FallbackPatience,
-    /// `gossip`: whether failure detection is enabled.
-    Gossip,
-    /// `gossip-interval`: time between a node's probes.
-    GossipInterval,
-    /// `probe-timeout`: how long to wait for a probe reply; at most half of gossip-interval.
-    ProbeTimeout,
-    /// `indirect-probes`: number of peers asked to probe an unresponsive node.
-    IndirectProbes,
-    /// `suspicion-multiplier`: a suspect is marked down after this times log4(nodes) gossip
-    /// intervals.
-    SuspicionMultiplier,
-    /// `anti-entropy`: whether replicas synchronize in the background.
-    AntiEntropy,
-    /// `anti-entropy-interval`: time between the exchanges that a node starts.
-    AntiEntropyInterval,
-    /// `bucket-count`: number of Merkle tree leaves; a power of two.
-    BucketCount,
-    /// `clock-pairs`: maximum number of entries in a new version's context.
-    ClockPairs,
-    /// `siblings-max`: number of siblings at which a key accepts no more.
-    SiblingsMax,
-    /// `value-bytes-max`: maximum size of a value.
-    ValueBytesMax,
-    /// `hints-max`: maximum number of hints on a node.
-    HintsMax,
-    /// `hint-bytes-max`: maximum total size of hinted values on a node.
-    HintBytesMax,
-    /// `hints-per-round`: maximum hints delivered to a replica per round, per sender and in total.
-    HintsPerRound,
-    /// `hint-interval`: time between hint delivery rounds.
-    HintInterval,
-    /// `hint-lifetime`: how long a hint is kept; less than tombstone-grace.
-    HintLifetime,
-    /// `tombstone-grace`: minimum age of a tombstone before it is purged; must exceed any message
-    /// delay.
-    TombstoneGrace,
-    /// `filter-one-in`: false positive rate of the Bloom filters.
-    FilterOneIn,
-    /// `memtable-bytes`: approximate size at which a memtable is flushed.
-    MemtableBytes,
-    /// `log-segment-bytes`: size of a write-ahead log segment.
-    LogSegmentBytes,
-}
+use super::error::excerpt;
+use super::table::DEFINITIONS;
+use super::{Setting, SettingError, Unit};
 
 impl Setting {
-    /// Returns the setting's entry in [`TABLE`].
-    #[must_use]
-    pub fn row(self) -> &'static Row {
-        &TABLE[self as usize]
-    }
-
     /// Looks up a setting by name.
     ///
     /// # Errors
     ///
     /// Returns [`SettingError::Unknown`] if there is no such setting.
     pub fn from_name(name: &str) -> Result<Self, SettingError> {
-        let setting = Parameter::from_name(name).ok().and_then(Parameter::setting);
-        setting.ok_or_else(|| SettingError::from_config(ConfigError::unknown(name)))
+        let setting = Self::ALL.into_iter().find(|setting| setting.name() == name);
+        setting.ok_or_else(|| SettingError::Unknown {
+            name: excerpt(name),
+        })
     }
 
-    /// Parses and validates a value. See [`Unit::parse`](super::Unit::parse) for the syntax.
+    /// Parses and validates a value. See [`Unit::parse`] for the syntax.
     ///
     /// ```
     /// # use ringlab_core as ringlab;
@@ -102,23 +33,82 @@ impl Setting {
     /// # Errors
     ///
     /// Returns [`SettingError::Spelling`] if `text` cannot be parsed, or any error from
-    /// [`Row::check`].
+    /// [`Setting::check`].
     pub fn parse(self, text: &str) -> Result<u64, SettingError> {
-        Parameter::of(self)
+        let value = self
+            .unit()
             .parse(text)
-            .map_err(SettingError::from_config)
+            .ok_or_else(|| SettingError::Spelling {
+                setting: self,
+                text: excerpt(text),
+            })?;
+        self.check(value)?;
+        Ok(value)
     }
 
-    /// Returns the source of the default value: a paper, another system or a short rationale.
+    /// Checks that `value` is valid for this setting, ignoring other settings.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`SettingError::OutOfBounds`] if the value is out of range, or
+    /// [`SettingError::PowerOfTwo`] if it must be a power of two and is not.
+    pub fn check(self, value: u64) -> Result<(), SettingError> {
+        let (setting, asked) = (self, value);
+        if !(self.minimum()..=self.maximum()).contains(&value) {
+            return Err(SettingError::OutOfBounds { setting, asked });
+        }
+        if self == Self::BucketCount && !value.is_power_of_two() {
+            return Err(SettingError::PowerOfTwo { setting, asked });
+        }
+        Ok(())
+    }
+
+    /// Returns the name that operators use.
     #[must_use]
-    pub const fn source(self) -> &'static str {
-        Parameter::of(self).source()
+    pub const fn name(self) -> &'static str {
+        DEFINITIONS[self as usize].name
     }
 
-    /// Returns a one-line description of the setting.
+    /// Returns the protocol level that every member needs before the setting can change.
+    #[must_use]
+    pub const fn level(self) -> Level {
+        DEFINITIONS[self as usize].level
+    }
+
+    /// Returns the unit of the value.
+    #[must_use]
+    pub const fn unit(self) -> Unit {
+        DEFINITIONS[self as usize].unit
+    }
+
+    /// Returns the minimum value.
+    #[must_use]
+    pub const fn minimum(self) -> u64 {
+        DEFINITIONS[self as usize].min
+    }
+
+    /// Returns the maximum value. Another setting may impose a lower limit.
+    #[must_use]
+    pub const fn maximum(self) -> u64 {
+        DEFINITIONS[self as usize].max
+    }
+
+    /// Returns the default value.
+    #[must_use]
+    pub const fn default(self) -> u64 {
+        DEFINITIONS[self as usize].default
+    }
+
+    /// Returns a one-line description.
     #[must_use]
     pub const fn description(self) -> &'static str {
-        Parameter::of(self).description()
+        DEFINITIONS[self as usize].description
+    }
+
+    /// Returns the source of the default: a paper, another system or a short rationale.
+    #[must_use]
+    pub const fn source(self) -> &'static str {
+        DEFINITIONS[self as usize].source
     }
 
     /// Returns whether the setting is part of the layout, and so changes in stages as membership
@@ -126,5 +116,11 @@ impl Setting {
     #[must_use]
     pub const fn is_layout_setting(self) -> bool {
         matches!(self, Self::N | Self::R | Self::W | Self::Spread)
+    }
+}
+
+impl fmt::Display for Setting {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
     }
 }

@@ -12,22 +12,22 @@ fn with(values: &[(Setting, u64)]) -> Result<Settings, SettingError> {
 }
 
 /// Returns a non-default value that is compatible with all other defaults.
-fn non_default(row: &Row) -> u64 {
-    let default = row.default();
-    match row.setting {
+fn non_default(setting: Setting) -> u64 {
+    let default = setting.default();
+    match setting {
         Setting::BucketCount => 2 * default,
         Setting::GossipInterval => default + 1,
-        _ if default > row.least => default - 1,
+        _ if default > setting.minimum() => default - 1,
         _ => default + 1,
     }
 }
 
 #[test]
-fn table_matches_enum_and_names_are_unique() {
-    for (index, row) in TABLE.iter().enumerate() {
-        assert_eq!(row.setting as usize, index);
-        assert_eq!(Setting::from_name(row.name), Ok(row.setting));
-        assert!(!row.setting.description().is_empty() && !row.setting.source().is_empty());
+fn defaults_match_the_table_and_names_are_unique() {
+    for setting in Setting::ALL {
+        assert_eq!(Settings::DEFAULT.get(setting), setting.default());
+        assert_eq!(Setting::from_name(setting.name()), Ok(setting));
+        assert!(!setting.description().is_empty() && !setting.source().is_empty());
     }
     let unknown = Setting::from_name("number-of-things").unwrap_err();
     assert_eq!(unknown.to_string(), "unknown setting \"number-of-things\"");
@@ -41,19 +41,19 @@ fn defaults_are_valid() {
 /// Each table entry must read and write a distinct field.
 #[test]
 fn settings_change_independently() {
-    for row in &TABLE {
-        let changed = with(&[(row.setting, non_default(row))]).unwrap();
-        for other in &TABLE {
-            let expected = match other.setting == row.setting {
-                true => non_default(row),
+    for setting in Setting::ALL {
+        let changed = with(&[(setting, non_default(setting))]).unwrap();
+        for other in Setting::ALL {
+            let expected = match other == setting {
+                true => non_default(setting),
                 false => other.default(),
             };
             assert_eq!(
-                changed.get(other.setting),
+                changed.get(other),
                 expected,
                 "{} by {}",
-                other.name,
-                row.name
+                other.name(),
+                setting.name()
             );
         }
     }
@@ -61,20 +61,23 @@ fn settings_change_independently() {
 
 #[test]
 fn rejects_out_of_range_values() {
-    for row in &TABLE {
-        let above = row.most.checked_add(1);
-        for invalid in row.least.checked_sub(1).into_iter().chain(above) {
-            let error = with(&[(row.setting, invalid)]).unwrap_err();
-            let (setting, requested) = (row.setting, invalid);
+    for setting in Setting::ALL {
+        let above = setting.maximum().checked_add(1);
+        for invalid in setting.minimum().checked_sub(1).into_iter().chain(above) {
+            let error = with(&[(setting, invalid)]).unwrap_err();
             assert_eq!(
                 error,
                 SettingError::OutOfBounds {
                     setting,
-                    asked: requested
+                    asked: invalid
                 }
             );
             let text = error.to_string();
-            for part in [row.name, &row.text(row.least), &row.text(row.most)] {
+            for part in [
+                setting.name(),
+                &setting.unit().text(setting.minimum()),
+                &setting.unit().text(setting.maximum()),
+            ] {
                 assert!(text.contains(part), "{text}");
             }
         }
@@ -115,13 +118,13 @@ fn rejects_conflicting_settings() {
 
 #[test]
 fn formatted_values_round_trip() {
-    for row in &TABLE {
-        for value in [row.least, row.default(), row.most] {
+    for setting in Setting::ALL {
+        for value in [setting.minimum(), setting.default(), setting.maximum()] {
             assert_eq!(
-                row.setting.parse(&row.text(value)),
+                setting.parse(&setting.unit().text(value)),
                 Ok(value),
                 "{}",
-                row.name
+                setting.name()
             );
         }
     }
@@ -156,16 +159,16 @@ fn bounds_match_storage_engine() {
             (*FILTER_ONE_IN.end()).into(),
         ),
     ] {
-        assert_eq!((setting.row().least, setting.row().most), (least, most));
+        assert_eq!((setting.minimum(), setting.maximum()), (least, most));
     }
 }
 
 #[test]
 fn anti_entropy_config_converts_to_values() {
     assert!(AntiEntropy::new(Duration::ZERO, 16).is_err());
-    let config = AntiEntropy::new(Duration::from_secs(1), 16).unwrap();
-    let enabled = with(&AntiEntropy::setting_values(Some(config))).unwrap();
-    assert!(enabled.compares && enabled.anti_entropy == config);
+    let settings = AntiEntropy::new(Duration::from_secs(1), 16).unwrap();
+    let enabled = with(&AntiEntropy::setting_values(Some(settings))).unwrap();
+    assert!(enabled.compares && enabled.anti_entropy == settings);
     assert!(
         !enabled
             .with(&AntiEntropy::setting_values(None))
@@ -177,13 +180,19 @@ fn anti_entropy_config_converts_to_values() {
 #[test]
 fn round_trips_and_rejects_wrong_length() {
     let mut versioned = VersionedSettings::from(Settings::DEFAULT);
-    for row in &TABLE {
-        let values = [(row.setting, non_default(row))];
+    for setting in Setting::ALL {
+        let values = [(setting, non_default(setting))];
         versioned = versioned.next((NodeId(3), 0), &values).unwrap_or(versioned);
         let mut bytes = Vec::new();
         versioned.encode(&mut bytes);
         assert_eq!(VersionedSettings::decode(&bytes), Ok(versioned));
-        for end in 0..bytes.len() {
+        // An encoding may end before a pair.
+        let pair = if setting == Setting::SiblingBytesMax {
+            5
+        } else {
+            0
+        };
+        for end in (0..bytes.len()).filter(|&end| end != bytes.len() - pair) {
             assert_eq!(
                 VersionedSettings::decode(&bytes[..end]),
                 Err(DecodeError::Malformed)
@@ -221,5 +230,27 @@ fn hint_lifetime_fits_any_grace_period() {
             ..Settings::DEFAULT
         };
         assert_eq!(settings.check(), Ok(()), "{millis} ms");
+    }
+}
+
+fn encoded(settings: Settings) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    VersionedSettings::from(settings).encode(&mut bytes);
+    bytes
+}
+
+#[test]
+fn settings_after_the_first_30_are_encoded_as_pairs() {
+    let settings = with(&[(Setting::SiblingBytesMax, 5)]).unwrap();
+    let bytes = encoded(settings);
+    assert_eq!(bytes, [&encoded(Settings::DEFAULT)[..], &[30, 5]].concat());
+    assert_eq!(VersionedSettings::decode(&bytes), Ok(settings.into()));
+}
+
+#[test]
+fn unknown_repeated_and_incomplete_pairs_are_rejected() {
+    for pairs in [&[127, 1][..], &[1, 1], &[30, 5, 30, 6], &[30], &[30, 0]] {
+        let bytes = [&encoded(Settings::DEFAULT)[..], pairs].concat();
+        assert!(VersionedSettings::decode(&bytes).is_err(), "{pairs:?}");
     }
 }

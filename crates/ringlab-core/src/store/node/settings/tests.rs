@@ -43,10 +43,7 @@ fn handle(node: &mut Node, input: Input) -> Vec<Effect> {
 }
 
 fn configure(node: &mut Node, values: &[(Setting, u64)]) -> Vec<Effect> {
-    let mut effects = handle(
-        node,
-        admin(AdminCommand::Configure(Parameter::from_settings(values))),
-    );
+    let mut effects = handle(node, admin(AdminCommand::Configure(values.into())));
     effects.extend(handle(node, Input::Sync));
     effects
 }
@@ -330,8 +327,7 @@ fn forwards_request_at_most_once() {
     let settings = Settings::DEFAULT;
     let layout = Layout::settled(4, ring, settings.quorum_config());
     let node: Node = testing::founder(NodeId(1), settings, layout);
-    let change =
-        SettingsMessage::ChangeRequest(Parameter::from_settings(&[(Setting::GossipInterval, 700)]));
+    let change = SettingsMessage::ChangeRequest([(Setting::GossipInterval, 700)].into());
     let removal = MembershipChange {
         remove: vec![NodeId(2)],
         ..MembershipChange::default()

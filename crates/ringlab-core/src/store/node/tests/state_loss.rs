@@ -9,7 +9,6 @@ use super::catch_up::{Sent, VERSION, drive};
 use super::*;
 use crate::ring::hash::Token;
 use crate::sorted::SortedSet;
-use crate::store::Parameter;
 use crate::store::model::quorum::QuorumConfig;
 use crate::store::model::settings::Setting;
 use crate::store::protocol::layout::{ChangeError, Lead};
@@ -181,7 +180,7 @@ fn settings_request_applies_to_recovered_quorum() {
         0,
         drive(
             &mut nodes[0],
-            admin(AdminCommand::Configure(Parameter::from_settings(&request))),
+            admin(AdminCommand::Configure(request.into())),
         ),
         &mut queue,
     );

@@ -35,7 +35,7 @@ impl Message {
     pub(crate) fn for_level(self, level: Level) -> Option<Self> {
         match self {
             Self::Settings(SettingsMessage::Update(mut update)) => {
-                update.config = update.config.for_level(level);
+                update.settings = update.settings.for_level(level);
                 Some(Self::Settings(SettingsMessage::Update(update)))
             }
             message if message.level() <= level => Some(message),

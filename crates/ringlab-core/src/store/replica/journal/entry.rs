@@ -6,10 +6,9 @@ use std::time::Duration;
 use crate::codec::{Malformed, Reader, write_bytes, write_varint};
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, NodeSpec, Ring, TokenRange, Weight};
-use crate::store::model::config::VersionedConfig;
 use crate::store::model::pair::Key;
 use crate::store::model::quorum::QuorumConfig;
-use crate::store::model::settings::DecodeError;
+use crate::store::model::settings::{DecodeError, VersionedSettings};
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Lead, MembershipChange, Placement, Step};
 use crate::store::storage::RangeSet;
@@ -59,7 +58,7 @@ pub(crate) enum Entry {
     /// All corrupt ranges have been resynced.
     Resynced,
     /// The current settings and their epoch.
-    Settings(VersionedConfig),
+    Settings(VersionedSettings),
     /// The node accepted records that it will own in this layout version, which it has not seen
     /// yet.
     UnownedRecords(u64),
@@ -175,7 +174,9 @@ impl Entry {
             HINT_REMOVED => Self::HintRemoved(read_hint_key(reader)?),
             CORRUPT => Self::Corrupt(read_ranges(reader)?),
             RESYNCED => Self::Resynced,
-            SETTINGS => Self::Settings(VersionedConfig::decode(reader.take(reader.rest().len())?)?),
+            SETTINGS => Self::Settings(VersionedSettings::decode(
+                reader.take(reader.rest().len())?,
+            )?),
             HEARTBEAT => Self::Heartbeat(Duration::from_micros(reader.varint()?)),
             UNOWNED_RECORDS => Self::UnownedRecords(reader.varint()?),
             CHECKPOINT => Self::Checkpoint(CheckpointEntry::decode(reader)?),

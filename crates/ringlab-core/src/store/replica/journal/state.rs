@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::ring::{NodeId, Ring};
-use crate::store::model::config::VersionedConfig;
 use crate::store::model::pair::Key;
+use crate::store::model::settings::VersionedSettings;
 use crate::store::protocol::layout::{Change, ChangeError, Layout, Lead, Placement, Step};
 use crate::store::storage::RangeSet;
 
@@ -36,7 +36,7 @@ pub(crate) struct RecoveredState {
     pub(crate) heartbeat: Option<Duration>,
     pub(crate) checkpoints: CheckpointState,
     /// The latest journaled settings, if any.
-    pub(crate) settings: Option<VersionedConfig>,
+    pub(crate) settings: Option<VersionedSettings>,
     /// Ranges in which records may have been lost.
     pub(crate) corrupt_ranges: RangeSet,
     /// The highest layout version for which the node accepted records it does not own yet.

@@ -57,7 +57,7 @@ impl Recorder {
             cells: Vec::new(),
             coordinators: Vec::new(),
         };
-        let mut cluster = Cluster::running(origin, &[], START_TIME, SEED);
+        let mut cluster = Cluster::running(origin, START_TIME, SEED);
         cluster.run(DRAIN_TIME);
         cluster.record_observations();
         Self {

@@ -64,7 +64,7 @@ fn request_times_out_when_coordinator_crashes() {
         cells: Vec::new(),
         coordinators: vec![NodeId(0)],
     };
-    let mut cluster = Cluster::running(origin, &[], Instant::ZERO, 1);
+    let mut cluster = Cluster::running(origin, Instant::ZERO, 1);
     let key = Key::new(b"key").unwrap();
     cluster.submit(0, 1, Request::get(key.clone()));
     cluster.crash(NodeId(0));

@@ -11,16 +11,16 @@ use super::*;
 fn groups_list_every_setting_once() {
     let mut listed: Vec<_> = groups().into_iter().flat_map(|(_, rows)| rows).collect();
     listed.sort_by_key(|&(position, _)| position);
-    assert!(listed.into_iter().eq(Parameter::all().enumerate()));
+    assert!(listed.into_iter().eq(Setting::ALL.into_iter().enumerate()));
     assert!(groups().iter().all(|(_, rows)| !rows.is_empty()));
 }
 
 #[test]
 fn formatted_values_round_trip() {
-    for parameter in Parameter::all() {
-        for value in [parameter.min(), parameter.default(), parameter.max()] {
-            let shown = value_text(parameter, value);
-            assert_eq!(parameter.parse(&shown), Ok(value), "{parameter}: {shown}");
+    for setting in Setting::ALL {
+        for value in [setting.minimum(), setting.default(), setting.maximum()] {
+            let shown = value_text(setting, value);
+            assert_eq!(setting.parse(&shown), Ok(value), "{setting}: {shown}");
         }
     }
 }
@@ -40,7 +40,7 @@ fn uses_largest_exact_unit() {
     ] {
         assert_eq!(value_text(setting, value), expected);
     }
-    assert_eq!(bounds_text(Parameter::N), "1 – 8");
-    assert_eq!(bounds_text(Parameter::GOSSIP), "off, on");
-    assert_eq!(bounds_text(Parameter::REQUEST_DEADLINE), "10 ms – 1 h");
+    assert_eq!(bounds_text(Setting::N), "1 – 8");
+    assert_eq!(bounds_text(Setting::Gossip), "off, on");
+    assert_eq!(bounds_text(Setting::RequestDeadline), "10 ms – 1 h");
 }
