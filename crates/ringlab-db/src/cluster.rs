@@ -48,6 +48,7 @@ use std::sync::{Arc, PoisonError};
 use crossbeam_utils::sync::{ShardedLock, ShardedLockReadGuard, ShardedLockWriteGuard};
 use ringlab_client::{NewNode, Plan, Progress};
 use ringlab_core::ring::{NodeId, Ring};
+use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::ClusterId;
 use ringlab_core::store::protocol::layout::Layout;
 use tokio::sync::Mutex;
@@ -218,5 +219,5 @@ fn explain_failed_start(failure: Option<&str>, has_peers: bool) -> String {
 /// Returns a layout without members, which any peer's layout supersedes.
 fn unknown_layout() -> Layout {
     let ring = Ring::new(1).expect("one virtual node is within the limits");
-    Layout::settled(0, ring.into(), settings::DEFAULT.quorum_config())
+    Layout::settled(0, ring.into(), Settings::DEFAULT.quorum_config())
 }

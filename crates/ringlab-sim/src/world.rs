@@ -9,4 +9,5 @@ pub mod network;
 pub(crate) mod origin;
 pub mod random;
 pub mod schedule;
+pub mod settings;
 pub mod session;

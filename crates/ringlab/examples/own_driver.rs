@@ -152,9 +152,8 @@ fn random(counter: &mut u64) -> u64 {
 }
 
 fn main() -> Result<()> {
-    // With anti-entropy on, a node that starts fetches the writes that it has missed.
-    let mut settings = Settings::DEFAULT;
-    settings.compares = true;
+    // Anti-entropy is on by default, so a node that starts fetches the writes that it has missed.
+    let settings = Settings::DEFAULT;
     let ring = HashRing::builder().nodes(["a", "b", "c"]).build()?;
     let (a, b, c) = (ring.id("a")?, ring.id("b")?, ring.id("c")?);
     let layout = Layout::settled(1, ring.ring().clone().into(), settings.quorum_config());

@@ -38,7 +38,10 @@ impl Directories {
     /// Founds a cluster of nodes 1 to `nodes`.
     pub(crate) fn create(nodes: u32, settings: &[(Setting, u64)]) -> Self {
         let mut this = Self::empty();
-        let settings = Settings::DEFAULT.with(settings).unwrap();
+        let settings = Settings::DEFAULT
+            .without_gossip_and_anti_entropy()
+            .with(settings)
+            .unwrap();
         let ring = Ring::with_nodes(8, (1..=nodes).map(spec)).unwrap();
         let layout = Layout::settled(1, ring.into(), settings.quorum_config());
         for id in 1..=nodes {

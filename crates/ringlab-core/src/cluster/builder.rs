@@ -18,13 +18,6 @@ use crate::store::protocol::layout::Layout;
 use crate::store::storage::disk::MemoryDisk;
 use crate::store::{self};
 
-/// The server's defaults.
-const DEFAULTS: Settings = Settings {
-    gossips: true,
-    compares: true,
-    ..Settings::DEFAULT
-};
-
 /// Configures and builds a [`Cluster`].
 ///
 /// ```
@@ -167,7 +160,7 @@ impl Cluster {
     /// Opens a node's disk, which is empty if the node is about to join.
     pub(super) fn recover(&mut self, id: NodeId, disk: MemoryDisk) -> ApiResult<store::Node> {
         let options = self.start_options(id);
-        let mut node = store::Node::recover(&options, DEFAULTS, NodeResources::new(disk))
+        let mut node = store::Node::recover(&options, Settings::DEFAULT, NodeResources::new(disk))
             .map_err(|error| Code::Internal.error(error))?;
         node.set_in_memory();
         Ok(node)
@@ -211,7 +204,7 @@ fn configure(settings: &[(String, String)]) -> Result<Settings, SettingError> {
         values.push((setting, setting.parse(text)?));
     }
     let n = values.iter().rfind(|value| value.0 == Setting::N);
-    let n = n.map_or(DEFAULTS.get(Setting::N), |&(_, n)| n);
+    let n = n.map_or(Settings::DEFAULT.get(Setting::N), |&(_, n)| n);
     // Later values override these. N comes first, so that it gets the blame if it is invalid.
     let majority = n / 2 + 1;
     let quorums = [
@@ -219,7 +212,7 @@ fn configure(settings: &[(String, String)]) -> Result<Settings, SettingError> {
         (Setting::R, majority),
         (Setting::W, majority),
     ];
-    DEFAULTS.with(&[&quorums, &values[..]].concat())
+    Settings::DEFAULT.with(&[&quorums, &values[..]].concat())
 }
 
 fn explain(error: SettingError) -> ApiError {

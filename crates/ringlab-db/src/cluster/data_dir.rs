@@ -453,7 +453,7 @@ pub(super) fn check_unused(path: &Path) -> Result<(), Error> {
 }
 
 fn founding_settings(config: &Config) -> Result<Settings, Error> {
-    super::settings::apply(super::settings::DEFAULT, &config.settings)
+    super::settings::apply(Settings::DEFAULT, &config.settings)
         .map_err(|error| Error::Config(super::explain_setting(&error)))
 }
 

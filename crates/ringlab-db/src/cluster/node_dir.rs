@@ -13,7 +13,6 @@ use ringlab_disk::directory::Directory;
 
 use super::checksum::{self, Stored};
 use super::data_dir::replace_file;
-use super::settings;
 use super::stamp::{self, Stamp};
 use crate::Error;
 use crate::clock;
@@ -90,7 +89,7 @@ impl NodeDir {
             let problem = format!("{error}; fix that or, if the file is damaged, delete it");
             Error::data(&self.path.join(stamp::FILE), problem)
         })?;
-        let node = Node::recover(&options, settings::DEFAULT, self.resources(cache_bytes)?)
+        let node = Node::recover(&options, Settings::DEFAULT, self.resources(cache_bytes)?)
             .map_err(|error| Error::data(&self.path, error))?;
         for warning in node.startup_warnings() {
             tracing::warn!(path = ?self.path, "{warning}");

@@ -13,13 +13,6 @@ use super::{Cluster, Progress};
 use crate::api_error::{ApiError, ApiResult};
 use crate::peer::unexpected_response;
 
-/// The core's defaults, with gossip and anti-entropy on.
-pub(super) const DEFAULT: Settings = Settings {
-    gossips: true,
-    compares: true,
-    ..Settings::DEFAULT
-};
-
 pub fn parse_setting(name: &str, text: &str) -> Result<(Setting, u64), SettingError> {
     let setting = Setting::from_name(name)?;
     Ok((setting, setting.parse(text)?))
@@ -109,7 +102,7 @@ fn entry(setting: Setting, settings: &Settings) -> SettingEntry {
     SettingEntry {
         name: setting.name().to_owned(),
         value: format(settings.get(setting)),
-        default: format(DEFAULT.get(setting)),
+        default: format(setting.default()),
         allowed: match setting.unit() {
             Unit::Choice(options) => options.join(", "),
             _ => format!(

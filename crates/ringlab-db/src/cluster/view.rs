@@ -12,7 +12,6 @@ use ringlab_core::store::storage::RangeSet;
 use ringlab_core::store::supervision::ClusterState;
 pub(super) use ringlab_core::store::supervision::no_node;
 
-use super::settings;
 use crate::driver::Report;
 
 /// The core's [`ClusterState`], with the settings and figures that only the server's reports have.
@@ -45,7 +44,7 @@ impl View {
         let latest = members
             .map(|report| report.settings)
             .max_by_key(|settings| settings.epoch);
-        let latest = latest.map_or(settings::DEFAULT, |latest| latest.settings);
+        let latest = latest.map_or(Settings::DEFAULT, |latest| latest.settings);
         latest.with_quorum_config(self.layout.placement().sizes)
     }
 

@@ -7,11 +7,12 @@ use ringlab_core::keyspace::KEY_BYTES_MAX;
 use ringlab_core::ring::NodeId;
 use ringlab_core::sorted::SortedSet;
 use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
-use ringlab_core::store::model::settings::{Setting, SettingError, Settings};
+use ringlab_core::store::model::settings::{Setting, SettingError};
 
 use super::{Action, Scenario, ScenarioError, Setup, Step, User};
 use crate::world::fault::{ClockFault, Fault};
 use crate::world::network::{Endpoint, LinkSelector, NetworkFault};
+use crate::world::settings::SMALL_SETTINGS;
 
 /// The prefix of a command line.
 pub(super) const STEP_PREFIX: &str = "> ";
@@ -54,7 +55,7 @@ pub(super) fn scenario(text: &str) -> Parsed<Scenario> {
     let mut setup = Setup {
         nodes: 3,
         virtual_nodes: 8,
-        settings: Settings::SMALL,
+        settings: SMALL_SETTINGS,
     };
     let mut steps = Vec::<Step>::new();
     let mut in_output = false;

@@ -1,4 +1,4 @@
-//! The settings in a cluster spec: the virtual node count and overrides of the store's defaults.
+//! The settings in a cluster spec: the virtual node count and overrides of [`BASE_SETTINGS`].
 
 use ringlab_core::ring::{Replication, Spread};
 use ringlab_core::sorted::SortedMap;
@@ -7,6 +7,7 @@ use ringlab_core::store::model::settings::{self, Setting, SettingError};
 use serde::{Deserialize, Serialize};
 
 use super::{SpecError, VIRTUAL_NODES, VIRTUAL_NODES_MAX, check_range};
+use crate::world::settings::BASE_SETTINGS;
 
 /// Settings of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -14,16 +15,16 @@ pub struct Settings {
     /// Virtual nodes per unit of weight. Unlike the other settings, changing this rebuilds the
     /// ring.
     pub virtual_nodes: u32,
-    /// Store settings that differ from their defaults, each in its own unit.
+    /// Store settings that differ from [`BASE_SETTINGS`], each in its own unit.
     pub chosen: SortedMap<Setting, u64>,
 }
 
 impl Default for Settings {
-    /// Returns the store's defaults with gossip enabled.
+    /// Returns the server's settings, but with anti-entropy off.
     fn default() -> Self {
         let defaults = settings::Settings {
             gossips: true,
-            ..settings::Settings::DEFAULT
+            ..BASE_SETTINGS
         };
         Self {
             virtual_nodes: 256,
@@ -42,7 +43,7 @@ impl Settings {
     #[must_use]
     pub fn get(&self, setting: Setting) -> u64 {
         let overridden = self.chosen.get(&setting).copied();
-        overridden.unwrap_or_else(|| setting.default())
+        overridden.unwrap_or_else(|| BASE_SETTINGS.get(setting))
     }
 
     /// Returns a copy with all of `values` applied together.
@@ -79,7 +80,7 @@ impl Settings {
             .iter()
             .map(|(&setting, &value)| (setting, value))
             .collect();
-        settings::Settings::DEFAULT.with(&overridden)
+        BASE_SETTINGS.with(&overridden)
     }
 
     /// Checks that all settings are in range and consistent.
@@ -119,11 +120,11 @@ impl Settings {
     }
 }
 
-/// Returns the settings that differ from their defaults.
+/// Returns the settings that differ from [`BASE_SETTINGS`].
 fn overrides(store: &settings::Settings) -> SortedMap<Setting, u64> {
     let all = Setting::ALL
         .into_iter()
         .map(|setting| (setting, store.get(setting)));
-    all.filter(|&(setting, value)| value != setting.default())
+    all.filter(|&(setting, value)| value != BASE_SETTINGS.get(setting))
         .collect()
 }

@@ -218,7 +218,7 @@ fn node_report() -> NodeReport {
     NodeReport {
         state: NodeState::Live,
         layout: Some(layout),
-        settings: Settings::DEFAULT.into(),
+        settings: Settings::DEFAULT.without_gossip_and_anti_entropy().into(),
         details: Details::default(),
         has_deferred_change: true,
         unsynced_version: 5,

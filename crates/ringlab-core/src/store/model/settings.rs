@@ -143,7 +143,7 @@ pub enum Merge {
 }
 
 impl Settings {
-    /// The defaults. N = 3 and R = W = 2 is the common configuration in Dynamo, section 6.
+    /// The server's defaults. N = 3 and R = W = 2 is the common configuration in Dynamo, section 6.
     pub const DEFAULT: Self = Self {
         replication: Replication {
             n: Setting::N.default() as u32,
@@ -178,6 +178,14 @@ impl Settings {
         log_segment_bytes: 256 << 10,
         ..Self::DEFAULT
     };
+
+    /// Returns these settings with gossip and anti-entropy off, so that nodes neither probe their
+    /// peers nor compare data with them.
+    #[must_use]
+    pub const fn without_gossip_and_anti_entropy(mut self) -> Self {
+        (self.gossips, self.compares) = (false, false);
+        self
+    }
 
     /// Returns the quorum configuration for the initial layout.
     #[must_use]

@@ -29,7 +29,7 @@ use crate::store::protocol::{
 use crate::store::replica::journal::Entry;
 use crate::store::storage::RangeSet;
 
-const SETTINGS: Settings = Settings::DEFAULT;
+const SETTINGS: Settings = Settings::DEFAULT.without_gossip_and_anti_entropy();
 
 fn spec(id: u32) -> NodeSpec {
     NodeSpec {

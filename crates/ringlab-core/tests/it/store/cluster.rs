@@ -22,11 +22,7 @@ use ringlab_core::time::Instant;
 
 type SharedDisk = Rc<RefCell<MemoryDisk>>;
 
-const SETTINGS: Settings = Settings {
-    gossips: true,
-    compares: true,
-    ..Settings::SMALL
-};
+const SETTINGS: Settings = Settings::SMALL;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 

@@ -22,11 +22,7 @@ use super::cluster::{key, put, spec};
 
 const KEYS: u64 = 100;
 const MINUTE: Duration = Duration::from_secs(60);
-const SETTINGS: Settings = Settings {
-    gossips: true,
-    compares: true,
-    ..Settings::SMALL
-};
+const SETTINGS: Settings = Settings::SMALL;
 
 /// Which reads of the first table fail.
 #[derive(Clone, Copy, Debug, Default)]

@@ -18,7 +18,7 @@ use super::Directory;
 
 const SETTINGS: Settings = Settings {
     memtable_bytes: 16 << 10,
-    ..Settings::DEFAULT
+    ..Settings::DEFAULT.without_gossip_and_anti_entropy()
 };
 const OPTIONS: StartOptions = StartOptions::new(NodeId(0), ClusterId(1), Duration::ZERO, 0);
 

@@ -6,13 +6,13 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::collections::BTreeSet;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::protocol::layout::MembershipChange;
 
 use super::*;
 use crate::world::cluster::{Cluster, Observed};
 use crate::world::origin::{START_TIME, steady_cluster, uniform_ring};
 use crate::world::random::SimRng;
+use crate::world::settings::BASE_SETTINGS;
 
 fn nodes(count: u32) -> Vec<NodeId> {
     (0..count).map(NodeId).collect()
@@ -83,7 +83,7 @@ fn swarms_vary_and_cover_all_kinds() {
 }
 
 fn cluster() -> Cluster {
-    steady_cluster(uniform_ring(3, 8), Settings::DEFAULT)
+    steady_cluster(uniform_ring(3, 8), BASE_SETTINGS)
 }
 
 #[test]

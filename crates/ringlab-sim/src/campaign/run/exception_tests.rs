@@ -16,6 +16,7 @@ use crate::campaign::injected_bug::InjectedBug;
 use crate::campaign::script::MembershipAction;
 use crate::world::cluster::Startup;
 use crate::world::cluster::{Interceptor, Tampered};
+use crate::world::settings::SMALL_SETTINGS;
 
 /// The node that is restored in [`restores_then_changes`].
 const RESTORED: NodeId = NodeId(4);
@@ -47,7 +48,7 @@ fn restores_then_changes() -> Trial {
     setup.span = Duration::from_secs(4);
     setup.settings = Settings {
         gossips: false,
-        ..Settings::SMALL
+        ..SMALL_SETTINGS
     };
     let restore = TrialAction::Restore {
         node: NodeIndex(0),

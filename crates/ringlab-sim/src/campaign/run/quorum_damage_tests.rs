@@ -12,6 +12,7 @@ use crate::campaign::script::Script;
 use crate::campaign::workload::{Keys, Operation, Size};
 use crate::world::disk::{LogLoss, ReadOutage, SimulatedDisk};
 use crate::world::network::{Endpoint, LinkSelector, NetworkFault};
+use crate::world::settings::SMALL_SETTINGS;
 
 /// N, R and W.
 type Quorums = [u32; 3];
@@ -135,7 +136,7 @@ impl Case {
             strictness: Strictness::Strict,
             gossips: true,
             compares: true,
-            ..Settings::SMALL
+            ..SMALL_SETTINGS
         };
         let settings = &mut setup.settings;
         [settings.replication.n, settings.r, settings.w] = self.from;

@@ -11,6 +11,7 @@ use super::{Action, Choices, MembershipAction, Recipients, Script, Setup, Step};
 use crate::campaign::fault::{NodeIndex, Swarm};
 use crate::campaign::workload::Mix;
 use crate::world::random::SimRng;
+use crate::world::settings::SMALL_SETTINGS;
 
 /// Salt for the separate RNG that enables the managed client, so that this draw affects no others.
 const MANAGED_CLIENT_SALT: u64 = 0x7061_7472_6f6e;
@@ -105,7 +106,7 @@ impl Setup {
             },
             gossips: true,
             gossip: draw_gossip(rng),
-            ..Settings::SMALL
+            ..SMALL_SETTINGS
         };
         if let Some(anti_entropy) = draw_anti_entropy(rng) {
             (settings.compares, settings.anti_entropy) = (true, anti_entropy);

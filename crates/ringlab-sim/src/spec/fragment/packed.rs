@@ -107,7 +107,7 @@ impl TryFrom<SpecV1> for ClusterSpec {
     }
 }
 
-/// Applies `values` on top of the store's defaults.
+/// Applies `values` on top of the simulator's base settings.
 fn with_overrides(virtual_nodes: u32, values: Vec<(Setting, u64)>) -> Result<Settings, SpecError> {
     let defaults = Settings {
         virtual_nodes,

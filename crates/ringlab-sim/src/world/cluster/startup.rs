@@ -23,13 +23,6 @@ use crate::world::disk::{DiskFaults, SimulatedDisk};
 /// The Unix time at the start of simulated time, so that timestamps are as large as in production.
 const SERVER_EPOCH: Duration = Duration::from_secs(1_800_000_000);
 
-/// What the server passes to `Node::recover`, whatever the settings of the cluster.
-const SERVER_SETTINGS: Settings = Settings {
-    gossips: true,
-    compares: true,
-    ..Settings::DEFAULT
-};
-
 /// The most nodes that a starting server polls, and the size of the largest cluster in which it agrees
 /// on a protocol level with each peer. Both take quadratic time or worse. Without an agreement, a node
 /// assumes that its peer has its own level, so only smaller clusters can mix releases.
@@ -75,7 +68,7 @@ impl Cluster {
             return Ok(());
         };
         let disk = host.disk.clone();
-        let node = Node::recover(options, SERVER_SETTINGS, self.resources(disk.clone()));
+        let node = Node::recover(options, Settings::DEFAULT, self.resources(disk.clone()));
         // The power may have failed again during recovery.
         let node = node.inspect_err(|_| disk.borrow_mut().crash())?;
         self.start_host(options.node, Host::new(node, disk));
@@ -96,7 +89,7 @@ impl Cluster {
         let resources = self.resources(disk.clone());
         let mut options = self.start_options(id);
         options.peers = self.contacts();
-        let node = Node::recover(&options, SERVER_SETTINGS, resources);
+        let node = Node::recover(&options, Settings::DEFAULT, resources);
         let host = Host::new(node.expect("a new disk has no faults"), disk);
         self.start_host(id, host);
     }

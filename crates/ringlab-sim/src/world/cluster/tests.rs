@@ -22,6 +22,7 @@ use super::{Cluster, InitialState, WorldOptions};
 use crate::world::disk::LogLoss;
 use crate::world::fault::{DiskFault, Fault};
 use crate::world::random::SimRng;
+use crate::world::settings::SMALL_SETTINGS;
 
 const KEYS: u64 = 800;
 const VALUE_BYTES: usize = 4_000;
@@ -53,7 +54,7 @@ fn servers(nodes: u32, keys: u64, seed: u64) -> Cluster {
         ring: Ring::with_nodes(8, (0..nodes).map(spec)).unwrap(),
         settings: Settings {
             gossips: true,
-            ..Settings::SMALL
+            ..SMALL_SETTINGS
         },
         keyspace: Default::default(),
         cells: (0..keys)

@@ -8,9 +8,9 @@ use super::retries::{REQUESTS_PER_RETRY, RETRY_BUDGET_MAX};
 use super::*;
 use crate::world::cluster::Observed;
 use crate::world::origin::{steady_cluster, uniform_ring};
+use crate::world::settings::SMALL_SETTINGS;
 
 use ringlab_core::store::model::pair::{Key, Value};
-use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::{Actor, Dot, Siblings, VersionVector};
 use ringlab_core::store::protocol::{Answer, Command};
 
@@ -338,7 +338,7 @@ fn retrying_session() -> Session {
 
 /// Only the core can build this outcome, so it comes from a read whose replicas have crashed.
 fn unreachable(is_stored: bool) -> Outcome {
-    let mut cluster = steady_cluster(uniform_ring(3, 8), Settings::SMALL);
+    let mut cluster = steady_cluster(uniform_ring(3, 8), SMALL_SETTINGS);
     cluster.crash(NodeId(1));
     cluster.crash(NodeId(2));
     cluster.request(

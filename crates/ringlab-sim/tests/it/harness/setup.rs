@@ -12,6 +12,7 @@ use ringlab_core::store::storage::LsmSettings;
 use ringlab_sim::world::cluster::WorldOptions;
 use ringlab_sim::world::disk::{DiskFaults, DiskOptions, MILLION};
 use ringlab_sim::world::network::{LinkSelector, NetworkFault, NetworkOptions};
+use ringlab_sim::world::settings::BASE_SETTINGS;
 
 use super::Bug;
 
@@ -116,7 +117,7 @@ impl Setup {
             filter_one_in: STORE.filter_one_in,
             memtable_bytes: STORE.memtable_bytes,
             log_segment_bytes: STORE.log_segment_bytes,
-            ..Settings::DEFAULT
+            ..BASE_SETTINGS
         };
         settings.with(&self.overrides).unwrap()
     }

@@ -144,9 +144,9 @@ settings! {
     }
     10 Gossip {
         name: "gossip", field: gossips, level: V1, unit: ON_OR_OFF,
-        min: 0, max: 1, default: 0,
+        min: 0, max: 1, default: 1,
         description: "whether failure detection is enabled",
-        source: "on in the server, Cluster, Store and Database; off in Settings::DEFAULT, from which the simulator and programs that drive nodes start",
+        source: "Dynamo, section 4.8",
     }
     11 GossipInterval {
         name: "gossip-interval", field: gossip.interval, level: V1, unit: Unit::Milliseconds,
@@ -174,9 +174,9 @@ settings! {
     }
     15 AntiEntropy {
         name: "anti-entropy", field: compares, level: V1, unit: ON_OR_OFF,
-        min: 0, max: 1, default: 0,
+        min: 0, max: 1, default: 1,
         description: "whether replicas synchronize in the background",
-        source: "on in the server, Cluster, Store and Database; off in Settings::DEFAULT, from which the simulator and programs that drive nodes start",
+        source: "Dynamo, section 4.7",
     }
     16 AntiEntropyInterval {
         name: "anti-entropy-interval", field: anti_entropy.interval, level: V1, unit: Unit::Milliseconds,

@@ -21,6 +21,7 @@ use crate::store::storage::disk::MemoryDisk;
 use crate::time::Instant;
 
 const ID: NodeId = NodeId(0);
+const SETTINGS: Settings = Settings::DEFAULT.without_gossip_and_anti_entropy();
 /// The number of keys written before a settings change, and again after it.
 const KEYS: u64 = 100;
 
@@ -33,7 +34,7 @@ fn single_node() -> Node {
         zone: Default::default(),
     };
     let ring = Arc::new(Ring::with_nodes(8, [amber]).unwrap());
-    let settings = Settings::DEFAULT;
+    let settings = SETTINGS;
     let layout = Layout::settled(1, ring, settings.quorum_config());
     testing::founder(ID, settings, layout)
 }
@@ -111,7 +112,7 @@ fn segments(node: &mut Node) -> usize {
 
 /// Reopens the node from a copy of its disk.
 fn reopen(node: &mut Node) -> Node {
-    testing::recovered(ID, Settings::DEFAULT, NodeResources::new(disk(node)))
+    testing::recovered(ID, SETTINGS, NodeResources::new(disk(node)))
 }
 
 #[test]
@@ -262,7 +263,7 @@ fn shorter_intervals_reschedule_timers() {
 /// Returns invalid settings and their error message. Hints that outlive tombstones would resurrect
 /// deleted keys.
 fn invalid_settings() -> (Settings, String) {
-    let mut settings = Settings::DEFAULT;
+    let mut settings = SETTINGS;
     settings.hints.lifetime = settings.tombstone_grace;
     (settings, settings.check().unwrap_err().to_string())
 }
@@ -311,7 +312,7 @@ fn rejects_invalid_settings_from_peer() {
     });
     assert_eq!(refused, Some(expected));
     assert_eq!(node.epoch(), single_node().epoch());
-    assert_eq!(node.settings(), Settings::DEFAULT);
+    assert_eq!(node.settings(), SETTINGS);
 }
 
 /// Nodes with different layouts may each consider the other to be the decider.
@@ -324,7 +325,7 @@ fn forwards_request_at_most_once() {
         zone: Default::default(),
     };
     let ring = Arc::new(Ring::with_nodes(8, [spec(0), spec(1), spec(2)]).unwrap());
-    let settings = Settings::DEFAULT;
+    let settings = SETTINGS;
     let layout = Layout::settled(4, ring, settings.quorum_config());
     let node: Node = testing::founder(NodeId(1), settings, layout);
     let change = SettingsMessage::ChangeRequest([(Setting::GossipInterval, 700)].into());

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::api::{Write, Written};
-use ringlab_core::store::model::settings::{Setting, Settings};
+use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::protocol::Options;
 use ringlab_core::store::protocol::layout::Step;
 use ringlab_core::store::{Condition, Request};
@@ -19,6 +19,7 @@ use crate::campaign::script::{Keep, MembershipAction};
 use crate::campaign::trial::{Trial, TrialAction};
 use crate::campaign::workload::api::{Hooks, Response};
 use crate::world::fault::Fault;
+use crate::world::settings::SMALL_SETTINGS;
 
 const SEEDS: u64 = 150;
 
@@ -182,7 +183,7 @@ fn a_failed_touch_does_not_keep_a_fenced_value_as_a_sibling() {
 
 fn three_nodes() -> Trial {
     let mut trial = Trial::api_from_seed(0);
-    (trial.setup.nodes, trial.setup.settings) = (3, Settings::SMALL);
+    (trial.setup.nodes, trial.setup.settings) = (3, SMALL_SETTINGS);
     trial
 }
 

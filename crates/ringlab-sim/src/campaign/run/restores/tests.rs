@@ -12,6 +12,7 @@ use crate::campaign::script::{Action, Choice, Keep, MembershipAction, Recipients
 use crate::campaign::trial::{Trial, TrialAction};
 use crate::campaign::workload::{Operation, Size};
 use crate::world::cluster::Startup;
+use crate::world::settings::SMALL_SETTINGS;
 
 const NODES: u32 = 5;
 const KEYS: u32 = 12;
@@ -57,7 +58,7 @@ fn check(victim: u32, gossips: bool, steps: &[(u64, TrialAction)]) {
         r: 1,
         w: 3,
         gossips,
-        ..Settings::SMALL
+        ..SMALL_SETTINGS
     };
     let operations = (0..8 * KEYS).map(|number| {
         let operation = match number / KEYS {

@@ -18,6 +18,7 @@ use ringlab_core::store::protocol::{Command, Event, Outcome, RequestId};
 use super::Diagram;
 use crate::world::cluster::{Cluster, InitialState, Observed};
 use crate::world::origin::START_TIME;
+use crate::world::settings::SMALL_SETTINGS;
 
 /// A diagram's name in the document and the function that records it.
 type Recording = (&'static str, fn() -> Diagram);
@@ -167,14 +168,14 @@ impl Recorder {
 }
 
 fn put() -> Diagram {
-    let mut recorder = Recorder::new(5, Settings::SMALL);
+    let mut recorder = Recorder::new(5, SMALL_SETTINGS);
     recorder.reset();
     recorder.put(recorder.non_replica(), "42");
     recorder.diagram
 }
 
 fn get() -> Diagram {
-    let mut recorder = Recorder::new(5, Settings::SMALL);
+    let mut recorder = Recorder::new(5, SMALL_SETTINGS);
     recorder.put(recorder.non_replica(), "42");
     recorder.reset();
     recorder.request(recorder.non_replica(), Command::Get { key: key() });
@@ -185,7 +186,7 @@ fn sloppy_put() -> Diagram {
     let settings = Settings {
         strictness: Strictness::Sloppy,
         w: 3,
-        ..Settings::SMALL
+        ..SMALL_SETTINGS
     };
     let mut recorder = Recorder::new(5, settings);
     let crashed = recorder.preference_order()[2];
@@ -207,7 +208,7 @@ fn join() -> Diagram {
             spread: Spread::Any,
         },
         r: 1,
-        ..Settings::SMALL
+        ..SMALL_SETTINGS
     };
     let mut recorder = Recorder::new(2, settings);
     recorder.put(NodeId(0), "42");
@@ -232,7 +233,7 @@ fn join() -> Diagram {
 }
 
 fn read_repair() -> Diagram {
-    let mut recorder = Recorder::new(5, Settings::SMALL);
+    let mut recorder = Recorder::new(5, SMALL_SETTINGS);
     recorder.put_with_replica_down("42");
     recorder.reset();
     recorder.request(recorder.non_replica(), Command::Get { key: key() });
@@ -240,7 +241,7 @@ fn read_repair() -> Diagram {
 }
 
 fn anti_entropy() -> Diagram {
-    let mut recorder = Recorder::new(4, Settings::SMALL);
+    let mut recorder = Recorder::new(4, SMALL_SETTINGS);
     recorder.put_with_replica_down("42");
     // Only the restarted replica has a reason to start an exchange within this interval.
     let config = AntiEntropy::new(Duration::from_secs(3_600), 16).unwrap();
@@ -269,7 +270,7 @@ fn delete() -> Diagram {
     let settings = Settings {
         tombstone_grace: grace,
         hints: HintSettings::DEFAULT.within(grace),
-        ..Settings::SMALL
+        ..SMALL_SETTINGS
     };
     let mut recorder = Recorder::new(4, settings);
     recorder.put(recorder.non_replica(), "42");

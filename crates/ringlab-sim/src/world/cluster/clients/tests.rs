@@ -8,13 +8,13 @@ use std::sync::Arc;
 use ringlab_core::keyspace::KeyspaceBuilder;
 use ringlab_core::ring::{NodeSpec, Ring, Weight, Zone};
 use ringlab_core::store::model::pair::{Key, Value};
-use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::{Siblings, VersionVector};
 use ringlab_core::store::protocol::Answer;
 use ringlab_core::time::Instant;
 
 use super::*;
 use crate::world::cluster::InitialState;
+use crate::world::settings::SMALL_SETTINGS;
 
 #[test]
 fn wire_size_includes_value() {
@@ -59,7 +59,7 @@ fn request_times_out_when_coordinator_crashes() {
     });
     let origin = InitialState {
         ring: Ring::with_nodes(8, specs).unwrap(),
-        settings: Settings::SMALL,
+        settings: SMALL_SETTINGS,
         keyspace: Arc::new(KeyspaceBuilder::new(0).finish()),
         cells: Vec::new(),
         coordinators: vec![NodeId(0)],
