@@ -52,6 +52,15 @@ test('an ambiguous file is previewed until the user settles it', { tag: '@long' 
   await expect(plan.keys).toContainText('Using 2 keys from odd.csv');
 });
 
+test('a key that is not UTF-8 stops the load until an encoding is chosen', { tag: '@long' }, async ({ plan }) => {
+  await plan.load(file('menu.csv', Buffer.from('key,hits\ntea,1\ncafé,2\n', 'latin1')));
+  await expect(plan.keys.getByRole('alert')).toContainText('line 3: "caf\\xe9" is not UTF-8');
+  await plan.click('Read as Windows-1252');
+  await expect(plan.keys).toContainText('Using 2 keys from menu.csv');
+  await expect(plan.role('table', 'First rows of menu.csv')).toContainText('café');
+  await expect(plan.role('button', 'Read as Windows-1252')).toBeHidden();
+});
+
 test('dropped keys reach the Cluster view, and the sample can be brought back', { tag: '@long' }, async ({ plan }) => {
   await plan.drop(plan.results, 'alpha,7\nbeta,9\n');
   await expect(plan.keys).toContainText('2 keys from dropped.txt');

@@ -49,6 +49,11 @@ pub enum BadRowReason {
     UnfinishedQuote,
     /// The key contains a NUL byte.
     ZeroByte,
+    /// The row is not UTF-8, and its format cannot hold other bytes.
+    NotUtf8 {
+        /// The bytes around the first invalid one, escaped.
+        text: String,
+    },
     /// The line is not a valid JSON row.
     Json {
         /// The column of the error, counting from 1, or 0 if it applies to the whole line.
@@ -64,9 +69,15 @@ pub enum ImportError {
     /// The file has no rows.
     #[error("the file has no rows")]
     Empty,
-    /// The file appears to be binary.
-    #[error("the file is not text; save it as CSV, or unpack it")]
-    NotText,
+    /// The file is binary, or is UTF-16 without a byte order mark.
+    #[error(
+        "line {line} has a zero byte, so the file is not text; save it as CSV, unpack it, or if it is \
+         UTF-16, set the encoding to utf-16le or utf-16be"
+    )]
+    NotText {
+        /// The first line that has a zero byte.
+        line: u64,
+    },
     /// The gzip data is truncated or its final checksum is wrong. The decoder does not distinguish
     /// the two.
     #[error("the gzip data is cut off, or its checksum wrong, after byte {at}")]
@@ -117,6 +128,7 @@ impl fmt::Display for BadRowReason {
             Self::TooLong { limit } => write!(f, "longer than {limit} bytes"),
             Self::UnfinishedQuote => write!(f, "a quote opens and is not closed"),
             Self::ZeroByte => write!(f, "has a zero byte"),
+            Self::NotUtf8 { text } => write!(f, "\"{text}\" is not UTF-8"),
             Self::Json { column: 0, text } => write!(f, "{text}"),
             Self::Json { column, text } => write!(f, "{text} at column {column}"),
         }

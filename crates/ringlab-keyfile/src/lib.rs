@@ -34,7 +34,7 @@ mod tests;
 
 use ringlab_core::keyspace::KeyError;
 
-use self::charset::{Charset, Fallback};
+use self::charset::Charset;
 pub use self::error::{BAD_ROWS_KEPT_MAX, BadRow, BadRowReason, ImportError};
 pub use self::gzip::GZIP_SLICE_BYTES;
 use self::gzip::Gunzip;
@@ -204,14 +204,15 @@ impl Text {
             ..
         } = self;
         let is_whole = head.len() < HEAD_BYTES;
-        let mut charset = Charset::detect(head, options, *new_transcoder, report)?;
+        let mut charset = Charset::new(head, options, *new_transcoder, report)?;
         let text = charset.decode(head, false)?.to_vec();
+        charset::check_is_text(&text, options)?;
         let body = detect::body(&text, is_whole, options, report)?;
         let sample = split::sample(&body)?;
         let mapping = columns::map(&sample, body.syntax, options, report)?;
         let mut splitter = Splitter::new(&body);
         let mapping = splitter.select(mapping, &sample, options);
-        let mut rows = Rows::new(mapping, Fallback::new(body.text, *new_transcoder), options);
+        let mut rows = Rows::new(mapping, options);
         splitter.push(body.text, &mut |line, record| {
             rows.add(line, record, report, sink)
         })?;

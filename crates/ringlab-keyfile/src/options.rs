@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::Role;
 use crate::ImportError;
 
-/// How to read a key file. Whatever is unset is detected.
+/// How to read a key file. Whatever is unset is detected, except the encoding.
 ///
 /// A column is given by its name or its number, from 1. `none` leaves requests or bytes out.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,6 +19,7 @@ pub struct Options {
     /// The format. With [`Syntax::Lines`], every line is a key, even if it looks like a comment.
     pub format: Option<Syntax>,
     /// A label such as `utf-16le` or `windows-1251`. With `utf-8`, keys are the bytes as they are.
+    /// Without one, the file must have a byte order mark, or keys in UTF-8.
     pub encoding: Option<String>,
     /// The number of lines before the header or the first row.
     pub skip_lines: Option<u32>,

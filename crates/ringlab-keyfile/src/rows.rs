@@ -4,11 +4,11 @@ use std::borrow::Cow;
 
 use ringlab_core::keyspace::{KEY_BYTES_MAX, KeyError};
 
-use super::charset::Fallback;
 use super::columns::{Mapping, composite};
+use super::options::needs;
 use super::report::excerpt;
 use super::split::{Fields, Record, kafka};
-use super::{Options, ReadError, Report, Sink, Syntax, noise, number};
+use super::{Options, ReadError, Report, Sink, Syntax, charset, noise, number};
 use crate::{BAD_ROWS_KEPT_MAX, BadRow, BadRowReason, ImportError};
 
 /// The labels of a spreadsheet's total row.
@@ -28,7 +28,6 @@ const TOTALS: [&str; 10] = [
 pub(super) struct Rows {
     mapping: Mapping,
     options: Options,
-    fallback: Fallback,
     /// The requests and bytes so far, which a total row would repeat.
     sums: [u64; 2],
     /// Whether the rows are Kafka records, in which `null` means no key.
@@ -43,7 +42,7 @@ struct Row<'a> {
 }
 
 impl Rows {
-    pub(super) fn new(mapping: Mapping, fallback: Fallback, options: &Options) -> Self {
+    pub(super) fn new(mapping: Mapping, options: &Options) -> Self {
         // JSON has a null of its own, and the format `lines` takes every line as it is.
         let is_literal = matches!(mapping.syntax, Syntax::Json | Syntax::JsonLines)
             || options.format == Some(Syntax::Lines);
@@ -52,7 +51,6 @@ impl Rows {
                 || options.has_records() && !is_literal,
             mapping,
             options: options.clone(),
-            fallback,
             sums: [0; 2],
         }
     }
@@ -80,7 +78,7 @@ impl Rows {
                 report.skip(line, &row.key, "a total");
                 return Ok(());
             }
-            row => row.and_then(|row| self.deliver(line, &row, report, sink)),
+            row => row.and_then(|row| self.deliver(&row, report, sink)),
         };
         report.rows += 1;
         match outcome {
@@ -89,6 +87,13 @@ impl Rows {
                 reason @ (KeyError::TooMany { .. } | KeyError::TooManyBytes { .. }),
             )) => {
                 return Err(ImportError::Full { line, reason }.into());
+            }
+            Err(reason @ BadRowReason::NotUtf8 { .. }) if self.options.encoding.is_none() => {
+                let message = format!(
+                    "line {line}: {reason}, so choose utf-8 to take the bytes as they are, or the \
+                     file's encoding, such as windows-1252"
+                );
+                return Err(needs("encoding", message));
             }
             Err(reason) => {
                 report.bad_rows += 1;
@@ -102,7 +107,6 @@ impl Rows {
 
     fn deliver(
         &mut self,
-        line: u64,
         row: &Row<'_>,
         report: &mut Report,
         sink: &mut Sink<'_>,
@@ -112,38 +116,39 @@ impl Rows {
             self.mapping.syntax,
             Syntax::KafkaConsole | Syntax::Lines | Syntax::Uniq
         );
-        let is_opaque = self.has_records && is_dump;
         if self.has_records && key == kafka::NULL {
             report.dump.keyless = report.dump.keyless.saturating_add(requests);
             if let Some(partition) = row.partition {
                 report.dump.count_without_key(partition, requests);
             }
             return Ok(());
-        } else if is_opaque && key.is_empty() {
+        } else if self.has_records && is_dump && key.is_empty() {
             report.dump.empty = report.dump.empty.saturating_add(requests);
             if let Some(partition) = row.partition {
                 report.dump.count(partition, requests, 0);
             }
             return Ok(());
         }
-        let key = match self.mapping.syntax {
+        match self.mapping.syntax {
             // Its escapes stand for exact bytes.
-            Syntax::RedisCli | Syntax::Metadump => key.into(),
+            Syntax::RedisCli | Syntax::Metadump => {}
             _ if key.contains(&0) => return Err(BadRowReason::ZeroByte),
-            _ if self.options.encoding.is_some() || is_opaque => key.into(),
-            _ => self.fallback.decode(key, line, report),
-        };
+            // The dump says where the record is, whatever its key's bytes mean.
+            Syntax::KafkaConsole if row.partition.is_some() => {}
+            _ if key.is_ascii() || self.options.encoding.is_some() => {}
+            _ => _ = charset::utf_8(key)?,
+        }
         for (sum, amount) in self.sums.iter_mut().zip([row.requests, row.bytes]) {
             *sum = sum.saturating_add(amount.unwrap_or(0));
         }
         let outcome = if key.is_empty() {
             Err(KeyError::Empty)
         } else {
-            sink(&key, requests, row.bytes)
+            sink(key, requests, row.bytes)
         };
         outcome.map_err(BadRowReason::Key)?;
         if let Some(partition) = row.partition.filter(|_| key.len() <= KEY_BYTES_MAX) {
-            report.dump.observe(&key, partition);
+            report.dump.observe(key, partition);
             report
                 .dump
                 .count(partition, requests, row.bytes.unwrap_or(0));

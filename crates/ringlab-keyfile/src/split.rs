@@ -230,7 +230,11 @@ impl Parser {
                 .ok_or(BadRowReason::NoKey),
             Syntax::Whisper => text::metric(line)
                 .map(|metric| buffer.fill([metric]))
-                .ok_or(BadRowReason::NoKey),
+                .ok_or_else(|| {
+                    crate::charset::utf_8(line)
+                        .err()
+                        .unwrap_or(BadRowReason::NoKey)
+                }),
             Syntax::TcpLog => logs::connection(line)
                 .map(|client| buffer.fill([client]))
                 .ok_or(BadRowReason::NoKey),

@@ -31,7 +31,6 @@ const EXAMPLES: &[(&[u8], &str, [u64; 3])] = &[
     (example!("cqlsh-table.txt"), "user:1001", [6, 17_624, 0]),
     (example!("header-other-count.csv"), "user:1001", [6, 17_624, 0]),
     (example!("header-id-and-text.csv"), "user:1001", [6, 6, 0]),
-    (example!("excel-windows-1252.csv"), "café:menü", [8, 17_642, 0]),
     (example!("space-after-comma.csv"), "user:1001", [6, 17_624, 0]),
     (example!("json-array-one-line.json"), "user:1001", [6, 6, 0]),
     (example!("jsonl-other-count.jsonl"), "user:1001", [6, 17_624, 0]),
@@ -108,7 +107,8 @@ fn assert_all_read_as(expected: &str, files: &[&str]) {
 }
 
 fn utf_16(text: &str) -> Vec<u8> {
-    text.encode_utf16().flat_map(u16::to_be_bytes).collect()
+    let marked = format!("\u{feff}{text}");
+    marked.encode_utf16().flat_map(u16::to_be_bytes).collect()
 }
 
 #[test]
@@ -232,10 +232,43 @@ fn the_option_that_an_ambiguous_file_names_settles_it() {
         outcome(example!("keys-with-coordinates.txt"), "{}")
             .ends_with("set the format or the columns")
     );
-    assert_eq!(
-        outcome(b"\xea\xee\xf2", r#"{"encoding":"windows-1251"}"#),
-        "кот=1"
-    );
+}
+
+#[test]
+fn a_key_that_is_not_utf_8_needs_an_encoding() {
+    let late = ["k\n".repeat(HEAD_BYTES).as_bytes(), b"caf\xe9\n"].concat();
+    let cases: &[(&[u8], usize, &str)] = &[
+        (example!("excel-windows-1252.csv"), 8, "café:menü"),
+        (&late, HEAD_BYTES + 1, "café"),
+        (b"{\"key\":\"a\"}\n{\"key\":\"caf\xe9\"}\n", 2, "café"),
+        (b"{\"key\":\"caf\xe9\"}\n{\"key\":\"th\xe9\"}\n", 1, "café"),
+        (b"[\"a\",\n\"caf\xe9\"]", 2, "café"),
+        (b"[\"caf\xe9\"]", 1, "café"),
+    ];
+    for &(file, line, key) in cases {
+        let error = read(file, "{}").expect_err(key).to_string();
+        assert!(error.starts_with(&format!("line {line}: ")), "{error}");
+        assert!(error.contains(r"caf\xe9"), "{error}");
+        assert!(error.ends_with("set the encoding option"), "{error}");
+        let (rows, _) = read(file, r#"{"encoding":"windows-1252"}"#).unwrap();
+        assert!(rows.iter().any(|row| row.0 == key), "{key}");
+    }
+    let whisper = outcome(b"./caf\xe9.wsp\n", r#"{"format":"whisper"}"#);
+    assert_eq!(whisper, "needs encoding");
+    // Other columns of a table do not decide an owner.
+    assert_eq!(outcome(b"key,note,hits\na,caf\xe9,2", "{}"), "a=2");
+}
+
+#[test]
+fn the_encoding_is_marked_or_named() {
+    let (cyrillic, marked) = (r#"{"encoding":"windows-1251"}"#, utf_16("кот"));
+    assert_eq!(outcome(b"\xea\xee\xf2", cyrillic), "кот=1");
+    assert_eq!(outcome(&marked, "{}"), "кот=1");
+    let (rows, report) = read(&marked, cyrillic).unwrap();
+    assert_eq!((&*rows[0].0, &*report.encoding), ("кот", "UTF-16BE"));
+    let unmarked = &utf_16("cat\n")[2..];
+    assert!(outcome(unmarked, "{}").starts_with("line 1 has a zero byte"));
+    assert_eq!(outcome(unmarked, r#"{"encoding":"utf-16be"}"#), "cat=1");
 }
 
 #[test]

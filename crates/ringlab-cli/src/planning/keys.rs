@@ -38,6 +38,8 @@ pub(super) struct KeyArgs {
     #[arg(long, value_name = "NAME")]
     format: Option<Syntax>,
     /// Character encoding, such as windows-1251; utf-8 takes the bytes as they are
+    ///
+    /// Without it, the file must have a byte order mark, or keys in UTF-8
     #[arg(long, value_name = "NAME")]
     encoding: Option<String>,
     /// Lines before the header or the first row

@@ -7,7 +7,7 @@ use serde_json::value::RawValue;
 
 use crate::BadRowReason;
 use crate::columns::{Mapping, STANDARD_NAMES};
-use crate::{Options, Role};
+use crate::{Options, Role, charset};
 
 const COLUMNS_MAX: usize = 256;
 
@@ -118,6 +118,9 @@ fn text<'a>(object: &Object<'a>, name: &str) -> Option<Cow<'a, str>> {
 }
 
 fn reason(row: &[u8], error: &serde_json::Error) -> BadRowReason {
+    if let Err(reason) = charset::utf_8(row) {
+        return reason;
+    }
     // serde_json counts bytes. Count characters instead, by skipping continuation bytes.
     let prefix = &row[..error.column().min(row.len())];
     let column = prefix.iter().filter(|byte| **byte & 0xc0 != 0x80).count() as u64;

@@ -10,7 +10,10 @@ export type KeyFileFormat =
 /** Overrides what is otherwise detected. A column is a name or a number from 1; `'none'` leaves it out. */
 export interface KeyFileOptions {
   readonly format?: KeyFileFormat;
-  /** A label such as `utf-16le` or `windows-1251`. */
+  /**
+   * A label such as `utf-16le` or `windows-1251`; `utf-8` takes the bytes as they are. Without one, the file must have a byte
+   * order mark, or keys in UTF-8.
+   */
   readonly encoding?: string;
   /** The number of lines before the header or the first row. */
   readonly skipLines?: number;

@@ -148,6 +148,12 @@ function keyFiles({ Keyspace, readKeyFile }) {
     const { keyspace } = await readKeyFile(file, { keyColumn: 2, requestsColumn: 'none' });
     assert.equal(keyspace.get('eu').requests, 2);
   });
+  check('readKeyFile refuses a key that is not UTF-8, unless the encoding is named', async () => {
+    const file = Buffer.from('tea\ncafé\n', 'latin1');
+    await assert.rejects(readKeyFile(file), { code: 'BAD_FILE', message: /line 2: .*encoding option/ });
+    const { keyspace } = await readKeyFile(file, { encoding: 'windows-1252' });
+    assert.equal(keyspace.get('café').requests, 1);
+  });
   check('fromLines splits at CR only in a text without LF', async () => {
     const many = Array.from({ length: 10_000 }, (_, index) => `user:${index}\r`);
     for (const [chunks, size] of [

@@ -6,7 +6,7 @@ use yew::prelude::*;
 use super::Props;
 use crate::format::numbers::parse_integer;
 use crate::hooks::{use_channel, use_shared};
-use crate::ui::widgets::{Select, Table};
+use crate::ui::widgets::{Notice, Select, Table};
 use crate::views::field::Field;
 use crate::wire::LoadOutcome;
 use crate::wire::keys::{KeysChannel, KeysRequest, Reading};
@@ -26,6 +26,7 @@ pub(super) fn Preview(Props { id }: &Props) -> Html {
         label,
         options,
         report,
+        encodings,
     }) = &*reading
     else {
         return Html::default();
@@ -46,6 +47,7 @@ pub(super) fn Preview(Props { id }: &Props) -> Html {
     let has_failed = matches!(shared.report.as_deref(), Some(LoadOutcome::Failed { .. }));
     html! {
         <div class="stack preview">
+            if has_failed && !encodings.is_empty() { { form.ask_encoding(encodings) } }
             if !report.columns.is_empty() {
                 { first_rows(label, report) }
                 { form.column("Key column", Role::Key, |options| &mut options.key_column) }
@@ -89,6 +91,22 @@ struct Form<'a> {
 }
 
 impl Form<'_> {
+    fn ask_encoding(&self, encodings: &[(String, String)]) -> Html {
+        let set = self.setter(|options| &mut options.encoding);
+        let button = |(label, text): &(String, String)| {
+            let label = label.clone();
+            html! { <button class="button" onclick={set.reform(move |_| Some(label.clone()))}>{ text }</button> }
+        };
+        html! {
+            <Notice>
+                <div class="row">
+                    { "How should the file be read?" }
+                    { for encodings.iter().map(button) }
+                </div>
+            </Notice>
+        }
+    }
+
     fn column(&self, label: &'static str, role: Role, slot: Slot<Option<String>>) -> Html {
         let columns = &self.report.columns;
         let found = columns

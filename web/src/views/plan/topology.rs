@@ -266,15 +266,15 @@ pub(crate) async fn read_text(file: &File) -> Result<String, String> {
         .map_err(unreadable)?;
     let bytes = Uint8Array::new(&buffer).to_vec();
     let encoding = match bytes[..] {
-        [0xff, 0xfe, ..] | [_, 0, ..] => "utf-16le",
-        [0xfe, 0xff, ..] | [0, ..] => "utf-16be",
+        [0xff, 0xfe, ..] => "utf-16le",
+        [0xfe, 0xff, ..] => "utf-16be",
         _ => "utf-8",
     };
     let text = TextDecoder::new_with_label(encoding)
         .and_then(|decoder| decoder.decode_with_u8_array(&bytes))
         .map_err(unreadable)?;
     if text.trim().is_empty() || text.contains('\0') {
-        return Err("it is empty or is not text".to_owned());
+        return Err("it is empty or is not text; save it as UTF-8".to_owned());
     }
     Ok(text)
 }

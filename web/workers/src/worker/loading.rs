@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use js_sys::{Reflect, Uint8Array};
 use ringlab_sim::dataset::keyfile::{FILE_BYTES_MAX, KeyFile};
-use ringlab_sim::dataset::loading::{ImportReport, Loaded, Loader, Loading};
+use ringlab_sim::dataset::loading::{ImportError, ImportReport, Loaded, Loader, Loading};
 use ringlab_sim::dataset::reader::{Options, ReadError, Reader};
 use ringlab_sim::engine::protocol::KeySource;
 use ringlab_sim::lab::words;
@@ -30,30 +30,50 @@ enum LoadError {
     Cancelled,
     /// The load failed with this message.
     Failed(String),
+    /// The key file was refused.
+    Refused(ReadError),
     /// The file of sample keys could not be downloaded.
     NotDownloaded(DownloadError),
 }
 
 impl From<ReadError> for LoadError {
     fn from(error: ReadError) -> Self {
-        Self::Failed(match error {
-            ReadError::Option { option, message } => {
-                // The picker labels `keyColumn` as "Key column".
-                let words = option.chars().flat_map(|letter| {
-                    letter
-                        .is_uppercase()
-                        .then_some(' ')
-                        .into_iter()
-                        .chain(letter.to_lowercase())
-                });
-                format!(
-                    "{message}; set the {} option below",
-                    words.collect::<String>()
-                )
-            }
-            other => other.to_string(),
-        })
+        Self::Refused(error)
     }
+}
+
+/// Words an error for the key picker, which labels the option `keyColumn` as "Key column".
+fn describe(error: ReadError) -> String {
+    let ReadError::Option { option, message } = error else {
+        return error.to_string();
+    };
+    let words = option.chars().flat_map(|letter| {
+        let space = letter.is_uppercase().then_some(' ');
+        space.into_iter().chain(letter.to_lowercase())
+    });
+    format!(
+        "{message}; set the {} option below",
+        words.collect::<String>()
+    )
+}
+
+/// Returns the [encodings to offer](Reading::encodings) after a load has failed.
+fn encodings(error: &LoadError) -> Vec<(String, String)> {
+    let offers: &[_] = match error {
+        LoadError::Refused(ReadError::Option {
+            option: "encoding", ..
+        }) => &[
+            ("utf-8", "Take the bytes as they are"),
+            ("windows-1252", "Read as Windows-1252"),
+        ],
+        LoadError::Refused(ReadError::Import(ImportError::NotText { .. })) => &[
+            ("utf-16le", "Read as UTF-16LE"),
+            ("utf-16be", "Read as UTF-16BE"),
+        ],
+        _ => &[],
+    };
+    let owned = |&(label, text): &(&str, &str)| (label.to_owned(), text.to_owned());
+    offers.iter().map(owned).collect()
 }
 
 /// Lets the key picker see and correct how the latest file was read.
@@ -92,6 +112,7 @@ pub(super) fn load_file(worker: &Rc<WorkerState>, file: File, options: Options) 
                 label: label.clone(),
                 options,
                 report: keys.report().clone(),
+                encodings: loaded.as_ref().err().map(encodings).unwrap_or_default(),
             };
             if let Ok(Loaded { keyspace, .. }) = &loaded {
                 task.worker
@@ -248,14 +269,17 @@ impl Task {
                 self.worker.open_fallback(purpose);
                 LoadOutcome::NotDownloaded(error)
             }
-            Err(LoadError::Failed(reason)) => {
-                self.worker.open_fallback(purpose);
-                LoadOutcome::Failed {
-                    label: self.label,
-                    reason,
-                }
-            }
+            Err(LoadError::Failed(reason)) => self.fail(reason, purpose),
+            Err(LoadError::Refused(error)) => self.fail(describe(error), purpose),
         };
         scope::post(&FromWorker::Loaded(report));
+    }
+
+    fn fail(self, reason: String, purpose: &Purpose) -> LoadOutcome {
+        self.worker.open_fallback(purpose);
+        LoadOutcome::Failed {
+            label: self.label,
+            reason,
+        }
     }
 }

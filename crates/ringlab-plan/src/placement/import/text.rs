@@ -1,10 +1,10 @@
 //! Decodes a file and removes what a terminal session adds around its contents.
 
 use super::words::Word;
-use super::{ImportError, check_size, strip_bom};
+use super::{ImportError, Position, check_size, strip_bom};
 
-/// Decodes UTF-8, or UTF-16 with or without a byte order mark. Invalid bytes become U+FFFD, which
-/// is harmless in a comment and rejected in a node's name.
+/// Decodes UTF-8, or UTF-16 with a byte order mark. Invalid bytes become U+FFFD, which is
+/// harmless in a comment and rejected in a node's name.
 pub(crate) fn decode(bytes: &[u8]) -> Result<String, ImportError> {
     check_size(bytes.len())?;
     let utf16 = |unit: fn([u8; 2]) -> u16| {
@@ -12,8 +12,8 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<String, ImportError> {
         String::from_utf16_lossy(&units)
     };
     let text = match bytes {
-        [0xff, 0xfe, ..] | [1..=0xff, 0, ..] => utf16(u16::from_le_bytes),
-        [0xfe, 0xff, ..] | [0, 1..=0xff, ..] => utf16(u16::from_be_bytes),
+        [0xff, 0xfe, ..] => utf16(u16::from_le_bytes),
+        [0xfe, 0xff, ..] => utf16(u16::from_be_bytes),
         _ => String::from_utf8_lossy(bytes).into_owned(),
     };
     let text = if text.contains('\n') {
@@ -21,6 +21,15 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<String, ImportError> {
     } else {
         text.replace('\r', "\n")
     };
+    if let Some((before, _)) = text.split_once('\0') {
+        let position = Position {
+            line: before.split('\n').count(),
+            column: before.chars().rev().take_while(|&it| it != '\n').count() + 1,
+        };
+        let message =
+            "found a zero byte: save the file as UTF-8, or as UTF-16 with a byte order mark";
+        return Err(ImportError::new(position, message));
+    }
     Ok(without_terminal_noise(strip_bom(&text)))
 }
 

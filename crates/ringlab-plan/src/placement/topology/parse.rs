@@ -104,7 +104,8 @@ fn bad_option(option: &'static str, message: impl Into<String>) -> TopologyError
 }
 
 impl Topology {
-    /// Reads a configuration file, command output or node list in UTF-8 or UTF-16.
+    /// Reads a configuration file, command output or node list, in UTF-8 or in UTF-16 with a byte
+    /// order mark.
     ///
     /// # Errors
     ///

@@ -49,12 +49,22 @@ fn as_saved_or_pasted(text: &str) -> [Vec<u8>; 7] {
     [
         text.trim_end().into(),
         windows.encode_utf16().flat_map(u16::to_le_bytes).collect(),
-        text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+        windows.encode_utf16().flat_map(u16::to_be_bytes).collect(),
         windows.into(),
         text.replace('\n', "\r").into(),
         format!("\x1b[32mops@box:~\x1b[0m$ cat file\n{text}\n[root@box etc]#  \n").into(),
         format!("```\nPS C:\\> type file\nWarning: old client\n\n{text}\n```\n").into(),
     ]
+}
+
+#[test]
+fn utf_16_needs_its_byte_order_mark() {
+    let unmarked: Vec<_> = "a\nb\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let error = Topology::parse(&unmarked, &ParseOptions::default()).unwrap_err();
+    assert_eq!(
+        error.to_string(),
+        "line 1, column 2: found a zero byte: save the file as UTF-8, or as UTF-16 with a byte order mark"
+    );
 }
 
 #[test]

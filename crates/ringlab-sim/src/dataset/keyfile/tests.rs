@@ -87,9 +87,13 @@ fn late_zero_byte_is_bad_row() {
 }
 
 #[test]
-fn accepts_binary_keys() {
+fn accepts_binary_keys_as_exact_bytes() {
+    let mut options = Options::default();
+    options.encoding = Some("utf-8".to_owned());
     for text in [&b"\xff\xfe\xfd\n"[..], b"key,requests\n\xff\xfe\xfd,1\n"] {
-        let loaded = read(&[text]).unwrap();
+        let mut file = KeyFile::with_options("keys", None, options.clone());
+        file.feed(text).unwrap();
+        let loaded = file.complete().unwrap().finish();
         assert_eq!(loaded.keyspace.key(0), b"\xff\xfe\xfd");
     }
 }

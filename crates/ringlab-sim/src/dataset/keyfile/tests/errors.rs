@@ -145,7 +145,8 @@ fn reports_file_errors() {
     assert_eq!(error(&gzip(b"")), "the file has no rows");
     assert_eq!(
         error(b"PK\x03\x04\0\0"),
-        "the file is not text; save it as CSV, or unpack it"
+        "line 1 has a zero byte, so the file is not text; save it as CSV, unpack it, or if it is \
+         UTF-16, set the encoding to utf-16le or utf-16be"
     );
     assert_eq!(
         error(b"a,x\nb,-1\n"),
