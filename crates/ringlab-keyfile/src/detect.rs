@@ -12,6 +12,8 @@ use super::options::needs;
 use super::split::{json, kafka, logs, redis, text};
 use super::{Options, ReadError, Report, Role, Syntax, noise};
 
+/// The number of bytes at the start of a file that are used to detect its format.
+pub const HEAD_BYTES: usize = 64 * 1024;
 const SAMPLE_LINES: usize = 200;
 /// The most title lines above a header.
 const TITLE_LINES_MAX: usize = 10;

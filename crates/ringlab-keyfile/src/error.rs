@@ -19,6 +19,7 @@ pub struct BadRow {
 
 /// The reason a row was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
 pub enum BadRowReason {
     /// The key cannot be stored.
     Key(KeyError),
@@ -65,6 +66,7 @@ pub enum BadRowReason {
 
 /// An error that aborts an import. Previously loaded data is unaffected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[non_exhaustive]
 pub enum ImportError {
     /// The file has no rows.
     #[error("the file has no rows")]
@@ -88,8 +90,7 @@ pub enum ImportError {
     /// The gzip data is corrupt.
     #[error("the gzip data is corrupt shortly after byte {at}")]
     GzipCorrupt {
-        /// The corruption was detected within [`crate::GZIP_SLICE_BYTES`] bytes
-        /// after this offset.
+        /// The offset shortly after which the corruption was detected.
         at: u64,
     },
     /// The file is too large.

@@ -1,6 +1,6 @@
 //! Streams the rows of a key file: decode, detect the format, map the columns, read the rows.
 //!
-//! Every guess is made from the first [`HEAD_BYTES`], shown in the [`Report`], and overridden by an
+//! Every guess is made from the first 64 KiB, shown in the [`Report`], and overridden by an
 //! option. Memory is bounded, and the result does not depend on how the input is chunked.
 //! `docs/key-files.md` lists the formats and the rules.
 //!
@@ -28,6 +28,8 @@ mod split;
 mod columns;
 mod number;
 mod rows;
+#[doc(hidden)]
+pub mod internal;
 
 #[cfg(test)]
 mod tests;
@@ -35,8 +37,8 @@ mod tests;
 use ringlab_core::keyspace::KeyError;
 
 use self::charset::Charset;
-pub use self::error::{BAD_ROWS_KEPT_MAX, BadRow, BadRowReason, ImportError};
-pub use self::gzip::GZIP_SLICE_BYTES;
+use self::detect::HEAD_BYTES;
+pub use self::error::{BadRow, BadRowReason, ImportError};
 use self::gzip::Gunzip;
 pub use self::options::{Options, ReadError, Syntax};
 pub use self::report::{Column, Report, Role};
@@ -44,8 +46,6 @@ use self::rows::Rows;
 use self::split::Splitter;
 pub use self::transcoder::{NewTranscoder, Transcoder};
 
-/// Number of bytes at the start of a file that are used to detect its format.
-pub const HEAD_BYTES: usize = 64 * 1024;
 const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
 
 /// Takes a row's key, requests and bytes. An error makes it a bad row, or ends the reading if it

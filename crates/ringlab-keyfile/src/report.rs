@@ -1,6 +1,6 @@
 //! How a key file was read.
 
-use ringlab_plan::plan::{Dump, format};
+use ringlab_plan::internal::{Dump, format};
 use serde::{Deserialize, Serialize};
 
 use super::Syntax;

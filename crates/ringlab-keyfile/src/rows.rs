@@ -9,7 +9,8 @@ use super::options::needs;
 use super::report::excerpt;
 use super::split::{Fields, Record, kafka};
 use super::{Options, ReadError, Report, Sink, Syntax, charset, noise, number};
-use crate::{BAD_ROWS_KEPT_MAX, BadRow, BadRowReason, ImportError};
+use crate::error::BAD_ROWS_KEPT_MAX;
+use crate::{BadRow, BadRowReason, ImportError};
 
 /// The labels of a spreadsheet's total row.
 const TOTALS: [&str; 10] = [

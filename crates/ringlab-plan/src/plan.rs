@@ -21,10 +21,10 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-mod options;
+pub(crate) mod options;
 mod terms;
 mod headline;
-mod dump;
+pub(crate) mod dump;
 mod analysis;
 mod clients;
 mod health;
@@ -40,23 +40,24 @@ mod migration;
 mod balance;
 mod failures;
 mod compare;
-mod document;
-pub mod format;
+pub(crate) mod document;
+pub(crate) mod format;
 
 #[cfg(test)]
 mod tests;
 
-pub use self::analysis::{Analysis, HotKey, Input, Step};
+pub use self::analysis::{Analysis, HotKey, KeySummary, Step};
 pub use self::balance::{Balance, WeightChange, balance};
 pub use self::change::Change;
 pub use self::compare::{Comparison, Contender, CurvePoint, KeyTrace, compare};
-pub use self::document::{Cell, Document, Report, Style, Table};
-pub use self::dump::{Dump, PartitionCheck};
+pub use self::document::{Cell, Document, Report, Table};
+use self::dump::Dump;
+pub use self::dump::PartitionCheck;
 pub use self::failures::{Failures, Heir, Outage, failures};
 pub use self::locate::{Location, Locations, Locator, locate};
-pub use self::migration::{KeyMove, Migration, MoveFormat};
+pub use self::migration::{Migration, MoveFormat, MovedKey};
 pub use self::movement::{BrokerLoad, Plan, plan};
 pub use self::options::{Measure, Options, PlanError};
 pub use self::slots::SlotMove;
-pub use self::tally::{NodeLoad, Transfer};
+pub use self::tally::{NodeLoad, NodeTransfer};
 pub use self::terms::Terms;

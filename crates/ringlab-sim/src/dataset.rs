@@ -8,7 +8,6 @@ pub mod population;
 /// The key file reader, which lives in [`ringlab_keyfile`].
 pub mod reader {
     pub use ringlab_keyfile::{
-        Column, GZIP_SLICE_BYTES, HEAD_BYTES, NewTranscoder, Options, ReadError, Reader, Report,
-        Role, Sink, Syntax, Transcoder,
+        Column, NewTranscoder, Options, ReadError, Reader, Report, Role, Sink, Syntax, Transcoder,
     };
 }

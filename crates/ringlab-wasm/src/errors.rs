@@ -11,7 +11,7 @@ use ringlab_core::ring::RingError;
 #[cfg(feature = "placement")]
 use ringlab_plan::placement::PlacementError;
 #[cfg(feature = "import")]
-use ringlab_plan::placement::import::ImportError;
+use ringlab_plan::placement::topology::ImportError;
 use wasm_bindgen::JsValue;
 
 /// The remedy for more keys than fit.

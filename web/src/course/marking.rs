@@ -4,7 +4,7 @@ mod totals;
 
 use std::rc::Rc;
 
-use ringlab_plan::plan::format::csv_field;
+use ringlab_plan::internal::format::csv_field;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 

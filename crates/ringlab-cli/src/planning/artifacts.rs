@@ -5,7 +5,7 @@ use std::path::{self, Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use clap::Args;
-use ringlab_plan::plan::format::plural;
+use ringlab_plan::internal::format::plural;
 use ringlab_plan::plan::{Change, Migration, MoveFormat, SlotMove};
 use tempfile::NamedTempFile;
 

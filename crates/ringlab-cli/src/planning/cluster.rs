@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::Args;
 use ringlab_core::ring::RingError;
+use ringlab_plan::internal::IMPORT_BYTES_MAX;
 use ringlab_plan::placement::PlacementError;
-use ringlab_plan::placement::import::IMPORT_BYTES_MAX;
 use ringlab_plan::placement::registry::{self, Descriptor, Family};
 use ringlab_plan::placement::topology::{KeyType, ParseOptions, Source, Topology, TopologyError};
 

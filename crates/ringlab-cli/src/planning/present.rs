@@ -5,9 +5,10 @@ use std::io::{self, BufWriter, Write};
 use anyhow::{Error, Result, anyhow, ensure};
 use clap::Args;
 use ringlab_keyfile::{self as keyfile, ImportError, ReadError};
+use ringlab_plan::internal::format::count;
+use ringlab_plan::internal::{LEAVE_OUT, Style, row_renderer};
 use ringlab_plan::placement::topology::TopologyError;
-use ringlab_plan::plan::format::count;
-use ringlab_plan::plan::{Document, Location, PlanError, Report, Style};
+use ringlab_plan::plan::{Document, Location, PlanError, Report};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -99,7 +100,7 @@ impl Presentation {
         }
         let (whole, render_row) = (
             self.render(&document, usize::MAX),
-            document.tables[0].row_renderer(self.style()),
+            row_renderer(&document.tables[0], self.style()),
         );
         document.notes.clear();
         let (start, notes) = whole.split_at(self.render(&document, usize::MAX).len());
@@ -207,7 +208,7 @@ pub(super) fn name_flag(error: Error) -> Error {
         "pool" if message.contains("topic") => "topic".to_owned(),
         option => heck::AsKebabCase(option).to_string(),
     };
-    match message.strip_suffix(TopologyError::LEAVE_OUT) {
+    match message.strip_suffix(LEAVE_OUT) {
         Some(problem) => anyhow!("{place}{problem}leave out --{flag}"),
         None => anyhow!("{place}{message}; set --{flag}"),
     }

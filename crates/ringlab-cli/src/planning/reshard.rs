@@ -3,9 +3,9 @@
 
 use std::net::Ipv6Addr;
 
+use ringlab_plan::internal::format::plural;
 use ringlab_plan::placement::topology::{Node, Topology};
 use ringlab_plan::plan::SlotMove;
-use ringlab_plan::plan::format::plural;
 
 const FUNCTIONS: &str = include_str!("reshard.sh");
 const DEFAULT_PORT: u16 = 6379;

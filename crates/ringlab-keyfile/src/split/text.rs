@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use ringlab_plan::placement::topology::whisper_metric;
+use ringlab_plan::internal::whisper_metric;
 
 pub(super) fn words(line: &[u8]) -> impl Iterator<Item = &[u8]> {
     line.split(u8::is_ascii_whitespace)

@@ -13,7 +13,7 @@ use super::rebuilt::{Rebuilt, Table};
 
 /// The default table size, the smaller of the two in the paper. Keeps imbalance within 1% for up to
 /// about 650 nodes.
-pub const MAGLEV_TABLE: u32 = 65_537;
+pub(super) const MAGLEV_TABLE: u32 = 65_537;
 /// Maximum table size. The paper's larger table has 655,373 entries.
 const TABLE_MAX: u32 = 1 << 24;
 /// Number of rounds between scans for the nodes that are due a turn.
@@ -50,7 +50,7 @@ pub struct MaglevTable {
 }
 
 impl TableSize {
-    /// The default size, [`MAGLEV_TABLE`].
+    /// The default size, 65,537.
     pub const DEFAULT: Self = Self(MAGLEV_TABLE);
 
     /// Returns the number of entries.

@@ -11,7 +11,7 @@ use super::rebuilt::{Rebuilt, Table};
 use super::system::{check_point_limit, numbered, total_weight};
 
 /// The default probe count. The paper chooses it for a peak load about 5% above the mean.
-pub const MULTI_PROBES: u32 = 21;
+const MULTI_PROBES: u32 = 21;
 
 /// Multi-probe consistent hashing (Appleton, O'Reilly 2015, [arXiv 1505.00062]).
 ///
@@ -32,7 +32,7 @@ pub const MULTI_PROBES: u32 = 21;
 /// [arXiv 1505.00062]: https://arxiv.org/abs/1505.00062
 pub type MultiProbe = Rebuilt<MultiProbeTable>;
 
-/// The number of probes per key. See [`MultiProbe`].
+/// The number of probes per key, 21 by default. See [`MultiProbe`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ProbeCount(pub u32);
 

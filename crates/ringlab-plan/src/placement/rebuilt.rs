@@ -5,42 +5,7 @@ use super::Placement;
 use super::error::PlacementError;
 use super::nodes::{Nodes, WeightedNode};
 
-/// An immutable lookup structure built from a list of nodes. To add a custom placement, implement
-/// this trait and wrap the type in [`Rebuilt`].
-///
-/// ```
-/// # use ringlab_plan as ringlab;
-/// use ringlab::placement::{Placement, PlacementError, Rebuilt, Table, WeightedNode};
-///
-/// /// Places a key by its length.
-/// #[derive(Clone)]
-/// struct Lengths(usize);
-///
-/// impl Table for Lengths {
-///     type Settings = ();
-///     fn build((): &(), nodes: &[WeightedNode]) -> Result<Self, PlacementError> {
-///         Ok(Self(nodes.len()))
-///     }
-///     fn primary(&self, key: &[u8]) -> Option<usize> {
-///         key.len().checked_rem(self.0)
-///     }
-///     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
-///         let found = self.0.min(owners.len());
-///         (0..found).for_each(|after| owners[after] = (key.len() + after) % self.0);
-///         found
-///     }
-/// }
-///
-/// let nodes = [WeightedNode::named("amber")?, WeightedNode::named("birch")?];
-/// let mut placement = Rebuilt::<Lengths>::new(nodes)?;
-/// assert_eq!(placement.primary(b"odd"), Some(1));
-/// let mut owners = [0; 2];
-/// assert_eq!(placement.first(b"odd", &mut owners), 2);
-/// assert_eq!(owners, [1, 0]);
-/// placement.remove("birch")?;
-/// assert_eq!(placement.primary(b"odd"), Some(0));
-/// # Ok::<(), PlacementError>(())
-/// ```
+/// An immutable lookup structure built from a list of nodes. [`Rebuilt`] makes it a placement.
 pub trait Table: Clone + Send + Sync + 'static {
     /// The algorithm's parameters.
     type Settings: Clone + Send + Sync;
@@ -60,10 +25,10 @@ pub trait Table: Clone + Send + Sync + 'static {
     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize;
 }
 
-/// A placement that calls [`Table::build`] on every change.
+/// A placement that rebuilds its lookup table on every change.
 ///
 /// [`Maglev`], [`MultiProbe`], [`Rendezvous`], [`Modulo`] and [`Compatible`] are aliases of this
-/// type. See [`Table`] for an example.
+/// type.
 ///
 /// [`Maglev`]: super::Maglev
 /// [`MultiProbe`]: super::MultiProbe
@@ -78,7 +43,7 @@ pub struct Rebuilt<T: Table> {
 }
 
 impl<T: Table> Rebuilt<T> {
-    /// Creates a placement with the given settings. O(nodes x log nodes) plus [`Table::build`].
+    /// Creates a placement with the given settings. O(nodes x log nodes) plus building the table.
     ///
     /// # Errors
     ///
@@ -109,7 +74,7 @@ impl<T: Table> Rebuilt<T> {
 }
 
 impl<T: Table<Settings: Default>> Rebuilt<T> {
-    /// Creates a placement with default settings. O(nodes x log nodes) plus [`Table::build`].
+    /// Creates a placement with default settings. O(nodes x log nodes) plus building the table.
     ///
     /// # Errors
     ///

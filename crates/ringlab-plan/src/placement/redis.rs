@@ -11,7 +11,7 @@ use super::nodes::{Nodes, WeightedNode};
 use super::{CRC_TABLES, Placement};
 
 /// The number of hash slots in a Redis cluster.
-pub const REDIS_SLOTS: u16 = 16_384;
+pub(crate) const REDIS_SLOTS: u16 = 16_384;
 
 const NAME: &str = "Redis Cluster";
 static CRC16: Crc<u16, Table<CRC_TABLES>> = Crc::<u16, Table<CRC_TABLES>>::new(&CRC_16_XMODEM);

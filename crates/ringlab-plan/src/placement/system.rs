@@ -20,7 +20,7 @@ use super::nodes::WeightedNode;
 use super::rebuilt::{Rebuilt, Table};
 use super::topology::router::{Envoy, EnvoyPolicy, Haproxy, HaproxyHash, Nginx, Proxy, Twemproxy};
 
-pub use self::continuum::Continuum;
+pub(crate) use self::continuum::Continuum;
 use self::continuum::Rule;
 use self::envoy::EnvoyMaglevTable;
 use self::hashkit::KeyHash;
@@ -153,7 +153,7 @@ impl System {
 
     /// Returns whether the system supports weights other than 1.
     #[must_use]
-    pub const fn is_weighted(self) -> bool {
+    pub(super) const fn is_weighted(self) -> bool {
         !matches!(
             self,
             Self::LibmemcachedKetama | Self::Groupcache | Self::Stathat

@@ -5,12 +5,12 @@
 
 mod brokers;
 mod edit;
-mod hashed;
+pub(crate) mod hashed;
 mod key_type;
 mod layout;
 mod node;
 mod overweight;
-mod parse;
+pub(crate) mod parse;
 mod processes;
 mod profile;
 pub(super) mod router;
@@ -30,9 +30,9 @@ use ringlab_core::ring::{REPLICAS_MAX, Replication, Ring, Spread};
 pub use self::brokers::Brokers;
 pub(crate) use self::brokers::{KafkaCluster, Partition};
 pub use self::edit::Edit;
-pub use self::hashed::{Hashed, KeyKind, LogField, Unhashed, whisper_metric};
+pub use self::hashed::{Hashed, KeyKind, LogField, Unhashed};
 pub use self::key_type::KeyType;
-pub use self::layout::{Layout, LayoutKind, OwnedRange};
+pub use self::layout::{LayoutKind, OwnedRange, RangeLayout};
 pub(crate) use self::node::list;
 pub use self::node::{Node, Role, WeightRange};
 pub use self::parse::{Contents, ParseOptions, TopologyError};
@@ -40,7 +40,7 @@ pub(crate) use self::processes::Process;
 pub use self::profile::Profile;
 pub(crate) use self::profile::software;
 pub(crate) use self::router::{Altered, Kafka};
-pub use super::import::Source;
+pub use super::import::{ImportError, Source};
 
 use self::router::{Graphite, RingRouter, Router};
 use self::settings::Settings;
@@ -465,7 +465,7 @@ impl Topology {
     /// Returns the system's own ring, slots or buckets, or `None` if it has no such table. A node
     /// that is down may keep its ranges, although [`Self::owner`] passes over it.
     #[must_use]
-    pub fn layout(&self) -> Option<Layout> {
+    pub fn layout(&self) -> Option<RangeLayout> {
         self.router.layout()
     }
 

@@ -59,7 +59,7 @@ pub enum Step<R> {
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 #[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 #[non_exhaustive]
-pub struct Input {
+pub struct KeySummary {
     /// The number of rows, including repeats.
     pub rows: u64,
     /// The distinct keys, with their requests and bytes.
@@ -95,7 +95,7 @@ pub struct Input {
     pub partition_check: Option<PartitionCheck>,
 }
 
-impl Input {
+impl KeySummary {
     /// Returns whether losses are counted in Kafka records, because some have no key to count.
     pub(super) const fn counts_records(&self) -> bool {
         self.is_recorded && (self.keyless_records > 0 || self.unread_records > 0)
@@ -163,10 +163,10 @@ impl<R> Analysis<R> {
             context: Context {
                 topology: topology.clone(),
                 options: options.clone(),
-                input: Input {
+                input: KeySummary {
                     hashed: topology.hashed().description,
                     terms: topology.profile().into(),
-                    ..Input::default()
+                    ..KeySummary::default()
                 },
                 chosen_measure: options.by,
                 has_unsized_rows: false,

@@ -1,9 +1,10 @@
 //! One presentation of every result, as text, Markdown or CSV.
 
-mod table;
+pub(crate) mod table;
 
 pub(super) use self::table::Builder;
-pub use self::table::{Cell, Style, Table};
+use self::table::Style;
+pub use self::table::{Cell, Table};
 use super::format::{markdown, printable};
 
 /// A result that can be presented.

@@ -19,7 +19,7 @@ use self::quorums::Quorums;
 pub use self::report::{Failures, Heir, Outage};
 use super::analysis::{Context, Task};
 use super::majority::{Masters, Stoppage};
-use super::{Analysis, Input, Measure, Options, PlanError, Step};
+use super::{Analysis, KeySummary, Measure, Options, PlanError, Step};
 use crate::placement::topology::{Failover, Process, Topology};
 
 /// Whether an outage stops the cluster, and its losses. Worse outages compare greater.
@@ -179,7 +179,7 @@ impl Outages {
         self.topics.as_ref().filter(|topics| topics.are_several())
     }
 
-    fn input(&self, context: &Context) -> Input {
+    fn input(&self, context: &Context) -> KeySummary {
         let topics = self.several_topics();
         topics.map_or_else(
             || context.input.clone(),

@@ -16,7 +16,7 @@ pub fn key(key: &[u8]) -> String {
 
 /// Escapes control characters, and those that reorder the text around them.
 #[must_use]
-pub fn printable(text: &str) -> String {
+pub(super) fn printable(text: &str) -> String {
     let mut printable = String::with_capacity(text.len());
     for char in text.chars() {
         if char.is_control() || matches!(char, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}') {

@@ -12,7 +12,8 @@ use super::format::{count, plural, verb};
 use super::headline::{Headline, Rank};
 use super::options::{invalid, require_topic};
 use super::{Dump, PlanError, clients};
-use crate::placement::topology::{KeyKind, Topology, whisper_metric};
+use crate::placement::topology::hashed::whisper_metric;
+use crate::placement::topology::{KeyKind, Topology};
 
 /// The most keys that the summary answers for one by one.
 const SPELLED_OUT_MAX: u64 = 3;

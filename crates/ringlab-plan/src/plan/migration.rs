@@ -18,7 +18,7 @@ pub struct Migration {
 /// One copy to make.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct KeyMove<'a> {
+pub struct MovedKey<'a> {
     /// The key.
     pub key: &'a [u8],
     /// The source.
@@ -61,13 +61,13 @@ impl Migration {
     }
 
     /// Returns the copies of `key` to make, or none if it came before.
-    pub fn moves<'a>(&'a mut self, key: &'a [u8]) -> impl Iterator<Item = KeyMove<'a>> {
+    pub fn moves<'a>(&'a mut self, key: &'a [u8]) -> impl Iterator<Item = MovedKey<'a>> {
         self.diff.locate(key);
         let is_new =
             self.diff.copies().next().is_some() && self.listed.insert(token(key).0) != Seen::Before;
         let names = &self.diff.names;
         let copies = self.diff.copies().take_while(move |_| is_new);
-        copies.map(move |(from, to)| KeyMove {
+        copies.map(move |(from, to)| MovedKey {
             key,
             from: &names[from],
             to: &names[to],
@@ -83,7 +83,7 @@ impl Migration {
             usize::MAX
         };
         let mut is_exact = true;
-        for KeyMove { from, to, .. } in self.moves(key).take(lines) {
+        for MovedKey { from, to, .. } in self.moves(key).take(lines) {
             match format {
                 MoveFormat::Csv => {
                     let text = format::key(key);

@@ -62,11 +62,15 @@ pub struct Options {
     /// The number of keys whose owners `compare` lists for each algorithm, in [`KeyTrace`](super::KeyTrace).
     #[cfg_attr(feature = "serde", serde(skip))]
     pub traced_keys: usize,
-    /// Whether `compare` is for the dashboard. It then adds the default ring to one with another number
-    /// of virtual nodes, and its summary leaves each algorithm's figures to the charts.
-    #[doc(hidden)]
+    /// Set by [`use_charts`].
     #[cfg_attr(feature = "serde", serde(skip))]
-    pub is_charted: bool,
+    pub(super) is_charted: bool,
+}
+
+/// Prepares `compare` for the dashboard. It then adds the default ring to one with another number of
+/// virtual nodes, and its summary leaves each algorithm's figures to the charts.
+pub const fn use_charts(options: &mut Options) {
+    options.is_charted = true;
 }
 
 /// The reason that an analysis cannot run.

@@ -49,7 +49,7 @@ pub struct NodeLoad {
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 #[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 #[non_exhaustive]
-pub struct Transfer {
+pub struct NodeTransfer {
     /// The source.
     pub from: String,
     /// The target.
@@ -212,13 +212,16 @@ impl Tally {
     }
 
     /// Returns the transfers, those with the most keys first.
-    pub(super) fn transfers(&self) -> Vec<Transfer> {
+    pub(super) fn transfers(&self) -> Vec<NodeTransfer> {
         let name = |node: usize| self.diff.names[node].clone();
-        let named = self.transfers.iter().map(|(&(from, to), &load)| Transfer {
-            from: name(from),
-            to: name(to),
-            load,
-        });
+        let named = self
+            .transfers
+            .iter()
+            .map(|(&(from, to), &load)| NodeTransfer {
+                from: name(from),
+                to: name(to),
+                load,
+            });
         let mut transfers: Vec<_> = named.collect();
         transfers.sort_by_key(|transfer| std::cmp::Reverse(transfer.load.keys));
         transfers

@@ -4,11 +4,11 @@
 mod tests;
 
 use ringlab_core::keyspace::KeyspaceBuilder;
+pub use ringlab_keyfile::internal::{GZIP_SLICE_BYTES, HEAD_BYTES};
 
 use super::loading::{
     BadRow, BadRowReason, Format, ImportError, ImportReport, Loader, Loading, Stage, builder,
 };
-pub use super::reader::{GZIP_SLICE_BYTES, HEAD_BYTES};
 use super::reader::{Options, ReadError, Reader, Report, Syntax};
 
 /// Maximum file size in bytes, both before and after decompression.

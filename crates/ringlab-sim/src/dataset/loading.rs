@@ -10,7 +10,8 @@ use std::sync::Arc;
 use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder, Sorting};
 use serde::{Deserialize, Serialize};
 
-pub use ringlab_keyfile::{BAD_ROWS_KEPT_MAX, BadRow, BadRowReason, ImportError};
+pub use ringlab_keyfile::internal::BAD_ROWS_KEPT_MAX;
+pub use ringlab_keyfile::{BadRow, BadRowReason, ImportError};
 
 pub use self::report::{Format, ImportReport};
 

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use js_sys::{Array, Object, Uint8Array};
 use ringlab_core::keyspace::{self, KeyError};
+use ringlab_plan::internal::Dump;
 use ringlab_plan::placement::topology::Hashed;
-use ringlab_plan::plan::{self, Analysis, Dump, KeyMove, Migration, Report};
+use ringlab_plan::plan::{self, Analysis, Migration, MovedKey, Report};
 use ringlab_sim::dataset::reader::{self, Reader};
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
@@ -216,7 +217,7 @@ impl Task for Moves {
     }
 
     fn push(&mut self, key: &[u8], _: u64, _: Option<u64>) -> Result<(), KeyError> {
-        for KeyMove { key, from, to, .. } in self.0.moves(key) {
+        for MovedKey { key, from, to, .. } in self.0.moves(key) {
             self.1.push(&Array::of3(
                 &Uint8Array::from(key),
                 &from.into(),

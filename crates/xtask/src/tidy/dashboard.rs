@@ -9,7 +9,8 @@ use super::repository::Repository;
 /// Modules whose types cross the worker boundary, and the sort helpers.
 const SHARED: &[&str] = &[
     "ringlab_core::keyspace",
-    "ringlab_plan::placement::import::IMPORT_BYTES_MAX",
+    "ringlab_plan::internal::IMPORT_BYTES_MAX",
+    "ringlab_plan::internal::format",
     "ringlab_plan::placement::redis_slot",
     "ringlab_plan::placement::topology::Hashed",
     "ringlab_plan::placement::topology::KeyKind",

@@ -1,7 +1,7 @@
 //! The figures and chart of the suggested weights.
 
+use ringlab_plan::internal::format::percent;
 use ringlab_plan::plan::Balance;
-use ringlab_plan::plan::format::percent;
 use yew::prelude::*;
 
 use super::draft::{DraftAction, use_draft};

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use ringlab_plan::plan::format::capitalized;
+use ringlab_plan::internal::format::capitalized;
 use yew::prelude::*;
 
 use super::IdProps;

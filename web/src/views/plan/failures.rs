@@ -1,6 +1,6 @@
 //! The figures and charts of the failure impact.
 
-use ringlab_plan::plan::format::{capitalized, count};
+use ringlab_plan::internal::format::{capitalized, count};
 use ringlab_plan::plan::{Failures, Measure, Outage};
 use yew::prelude::*;
 

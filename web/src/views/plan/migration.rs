@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use ringlab_core::ring::NodeId;
-use ringlab_plan::plan::format::{bytes, count, duration, factor};
-use ringlab_plan::plan::{Input, Measure, NodeLoad, Plan};
+use ringlab_plan::internal::format::{bytes, count, duration, factor};
+use ringlab_plan::plan::{KeySummary, Measure, NodeLoad, Plan};
 use yew::prelude::*;
 
 use crate::charts::{Bar, BarChart, Colour, Transfer, TransferMatrix, Unit};
@@ -40,7 +40,7 @@ pub(super) fn view(plan: &Plan, placement: &Placement, assumed_bytes: Option<u64
 }
 
 /// The picture draws the loaded keys where the planner puts them, which a dump may contradict.
-fn can_draw(input: &Input) -> bool {
+fn can_draw(input: &KeySummary) -> bool {
     let check = input.partition_check.as_ref();
     let agrees = check.is_some_and(|check| check.matching == check.checked);
     !input.is_hash_space && (agrees || !input.is_recorded)
@@ -84,7 +84,7 @@ fn unit(by: Measure) -> Unit {
 }
 
 /// Returns whether keys have several copies, each of which counts towards a node's load.
-pub(super) fn has_replicas(nodes: &[NodeLoad], input: &Input) -> bool {
+pub(super) fn has_replicas(nodes: &[NodeLoad], input: &KeySummary) -> bool {
     let copies: u64 = nodes.iter().map(|node| node.before.keys).sum();
     copies > input.total.keys && !input.is_recorded
 }
@@ -92,7 +92,7 @@ pub(super) fn has_replicas(nodes: &[NodeLoad], input: &Input) -> bool {
 /// Draws each node's load. Its fair share is in proportion to `capacity`, unless all are 0.
 pub(super) fn loads(
     nodes: &[NodeLoad],
-    input: &Input,
+    input: &KeySummary,
     by: Measure,
     has_change: bool,
     capacity: fn(&NodeLoad) -> f64,

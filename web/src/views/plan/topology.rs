@@ -1,8 +1,8 @@
 //! The card where the user pastes, drops or picks a topology.
 
 use js_sys::Uint8Array;
-use ringlab_plan::placement::import::IMPORT_BYTES_MAX;
-use ringlab_plan::plan::format;
+use ringlab_plan::internal::IMPORT_BYTES_MAX;
+use ringlab_plan::internal::format;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{File, HtmlInputElement, HtmlTextAreaElement, TextDecoder};
 use yew::prelude::*;

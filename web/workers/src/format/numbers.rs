@@ -6,7 +6,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use ringlab_core::ring::hash::Token;
-pub use ringlab_plan::plan::format::{bytes, count, factor, percent};
+pub use ringlab_plan::internal::format::{bytes, count, factor, percent};
 
 use super::text::integer_expected;
 

@@ -9,7 +9,8 @@ mod picture;
 use std::sync::Arc;
 
 use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
-use ringlab_plan::plan::{Dump, PlanError};
+use ringlab_plan::internal::Dump;
+use ringlab_plan::plan::PlanError;
 use wasm_bindgen_futures::spawn_local;
 
 use self::run::Run;

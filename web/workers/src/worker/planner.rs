@@ -8,7 +8,7 @@ use std::sync::{Arc, Weak};
 use gloo::events::EventListener;
 use js_sys::{Array, Uint8Array};
 use ringlab_core::keyspace::Keyspace;
-use ringlab_plan::plan::Dump;
+use ringlab_plan::internal::Dump;
 use ringlab_sim::engine::protocol::ClusterSpec;
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::JsCast;

@@ -3,14 +3,14 @@
 /// Who owns which positions. See [`Topology::layout`](super::Topology::layout).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Layout {
+pub struct RangeLayout {
     /// What the ranges stand for.
     pub kind: LayoutKind,
     /// Ascending ranges that cover `0..=u64::MAX`.
     pub ranges: Vec<OwnedRange>,
 }
 
-/// The structure that a [`Layout`] describes.
+/// The structure that a [`RangeLayout`] describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum LayoutKind {
@@ -34,7 +34,7 @@ pub struct OwnedRange {
     pub owner: Option<usize>,
 }
 
-impl Layout {
+impl RangeLayout {
     /// Cuts the ring after each of `ends`.
     pub(super) fn ring(
         ends: impl Iterator<Item = u64>,

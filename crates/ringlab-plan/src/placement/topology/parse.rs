@@ -87,13 +87,11 @@ pub enum TopologyError {
     },
 }
 
-impl TopologyError {
-    /// Ends the message about an option that does not apply, as opposed to one that needs a value.
-    pub const LEAVE_OUT: &str = "leave this option out";
-}
+/// Ends the message about an option that does not apply, as opposed to one that needs a value.
+pub const LEAVE_OUT: &str = "leave this option out";
 
 fn inapplicable(option: &'static str, problem: &str) -> TopologyError {
-    bad_option(option, format!("{problem}; {}", TopologyError::LEAVE_OUT))
+    bad_option(option, format!("{problem}; {LEAVE_OUT}"))
 }
 
 fn bad_option(option: &'static str, message: impl Into<String>) -> TopologyError {

@@ -34,7 +34,7 @@ pub(crate) use self::twemproxy::Twemproxy;
 
 use super::settings::Settings;
 use super::{
-    Edit, Failover, Hashed, KeyType, Layout, Node, Profile, Unhashed, WeightRange, invalid,
+    Edit, Failover, Hashed, KeyType, Node, Profile, RangeLayout, Unhashed, WeightRange, invalid,
 };
 use crate::placement::registry::{Descriptor, Family, Kind, VIRTUAL_NODES};
 use crate::placement::system::{Recipe, ketama, proxies};
@@ -154,7 +154,7 @@ pub(crate) trait Router: Send + Sync {
         self.preference(key, nodes)
     }
 
-    fn layout(&self) -> Option<Layout>;
+    fn layout(&self) -> Option<RangeLayout>;
 
     fn position(&self, key: &[u8]) -> Option<u64>;
 

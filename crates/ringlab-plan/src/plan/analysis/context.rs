@@ -2,7 +2,7 @@
 
 use ringlab_core::keyspace::Load;
 
-use super::{Caveats, Collectors, HotKey, Input, Row};
+use super::{Caveats, Collectors, HotKey, KeySummary, Row};
 use crate::placement::Topology;
 use crate::plan::headline::Headline;
 use crate::plan::options::no_effect;
@@ -15,7 +15,7 @@ pub(crate) struct Context {
     /// The measure that the caller asked for, which `options` may have replaced.
     pub(super) chosen_measure: Option<Measure>,
     pub(super) has_unsized_rows: bool,
-    pub(crate) input: Input,
+    pub(crate) input: KeySummary,
     /// Heaviest first: by bytes if that is the measure, and otherwise by requests.
     pub(crate) hot_keys: Vec<HotKey>,
     /// All keys, or a sample whose loads are scaled up to stand for them, in random order.
@@ -95,7 +95,7 @@ impl Context {
 
     /// Returns the caveats of the input and of `topologies`.
     pub(crate) fn notes(&self, topologies: &[&Topology]) -> Vec<String> {
-        let Input {
+        let KeySummary {
             rows,
             total,
             unchecked_rows,

@@ -4,7 +4,7 @@ use crate::placement::topology::Edit;
 use crate::plan::format::{factor, percent, plural};
 use crate::plan::movement::{hot_key_table, node_table, slot_table};
 use crate::plan::{
-    Cell, Change, Document, HotKey, Input, Measure, NodeLoad, Report, SlotMove, Table,
+    Cell, Change, Document, HotKey, KeySummary, Measure, NodeLoad, Report, SlotMove, Table,
 };
 
 /// A proposal for a better balance. It has no weights or slot moves if none was found.
@@ -18,7 +18,7 @@ pub struct Balance {
     /// The system and its settings.
     pub placement: String,
     /// The keys that were read.
-    pub input: Input,
+    pub input: KeySummary,
     /// Assumptions and caveats.
     pub notes: Vec<String>,
     /// The load that was balanced.

@@ -5,7 +5,7 @@ use ringlab_core::ring::hash::Token;
 use super::curve::RINGS;
 use crate::plan::format::{count, factor, percent};
 use crate::plan::headline::{Headline, Rank};
-use crate::plan::{Cell, Document, Input, Measure, Report, Table};
+use crate::plan::{Cell, Document, KeySummary, Measure, Report, Table};
 
 /// The same keys and change under several algorithms.
 #[derive(Clone, Debug, PartialEq)]
@@ -18,7 +18,7 @@ pub struct Comparison {
     /// The system and its settings.
     pub placement: String,
     /// The keys that were read.
-    pub input: Input,
+    pub input: KeySummary,
     /// Assumptions and caveats.
     pub notes: Vec<String>,
     /// The measure of the peaks.

@@ -4,7 +4,7 @@ use std::fmt;
 
 use ringlab_core::keyspace::Load;
 
-use crate::plan::{Input, Measure, format};
+use crate::plan::{KeySummary, Measure, format};
 
 /// A longer cell overflows instead of widening its column.
 const WIDTH_MAX: usize = 64;
@@ -71,6 +71,13 @@ pub(crate) struct Builder<'a, T> {
     items: &'a [T],
 }
 
+/// Returns a function that renders further rows as lines below a table, so that a long one need not
+/// be held in memory. A wider cell overflows its column.
+pub fn row_renderer(table: &Table, style: Style) -> impl Fn(&[Cell]) -> String + use<> {
+    let layout = table.layout(style, usize::MAX);
+    move |row| layout.line(row.iter().map(|cell| style.render(cell)))
+}
+
 impl Table {
     pub(crate) const MEASURES: [(&str, Measure); 3] = [
         ("Keys", Measure::Keys),
@@ -101,13 +108,6 @@ impl Table {
     #[must_use]
     pub fn csv(&self) -> String {
         self.section(Style::Csv, usize::MAX)
-    }
-
-    /// Returns a function that renders further rows as lines below this table, so that a long one
-    /// need not be held in memory. A wider cell overflows its column.
-    pub fn row_renderer(&self, style: Style) -> impl Fn(&[Cell]) -> String + use<> {
-        let layout = self.layout(style, usize::MAX);
-        move |row| layout.line(row.iter().map(|cell| style.render(cell)))
     }
 
     /// Renders the heading, the header and the first rows.
@@ -192,7 +192,7 @@ impl<T> Builder<'_, T> {
     }
 
     /// Adds a column for each measure.
-    pub(crate) fn loads(self, input: &Input, load: impl Fn(&T) -> Load) -> Self {
+    pub(crate) fn loads(self, input: &KeySummary, load: impl Fn(&T) -> Load) -> Self {
         Table::MEASURES.into_iter().fold(self, |table, (name, by)| {
             table.column(name, |item| Cell::load(by, load(item), input))
         })
@@ -221,7 +221,7 @@ impl Cell {
     }
 
     /// Returns one measure of `load`, unless the input has none of it.
-    pub(crate) fn load(by: Measure, load: Load, input: &Input) -> Self {
+    pub(crate) fn load(by: Measure, load: Load, input: &KeySummary) -> Self {
         let total = input.total;
         match by {
             Measure::Keys if input.is_hash_space => Self::Share(by.share(load, total)),

@@ -7,7 +7,7 @@ use ringlab_core::keyspace::Load;
 use super::groups::Groups;
 use crate::placement::{PlacementError, Topology};
 use crate::plan::format::plural;
-use crate::plan::{Input, Options, PlanError, health};
+use crate::plan::{KeySummary, Options, PlanError, health};
 
 /// Among several topics, each partition counts like one key.
 pub(super) const ONE_PARTITION: Load = Load {
@@ -97,13 +97,13 @@ impl Topics {
     }
 
     /// Describes the partitions as the input, in place of the `keys` that were given.
-    pub(super) fn input(&self, keys: &Input) -> Input {
-        Input {
+    pub(super) fn input(&self, keys: &KeySummary) -> KeySummary {
+        KeySummary {
             rows: self.partitions.len() as u64,
             total: self.partitions.iter().map(|_| ONE_PARTITION).sum(),
             hashed: keys.hashed.clone(),
             terms: keys.terms.clone(),
-            ..Input::default()
+            ..KeySummary::default()
         }
     }
 

@@ -1,7 +1,8 @@
 //! How many copies a request needs.
 
 use super::groups::Groups;
-use crate::placement::topology::{Node, Topology, TopologyError};
+use crate::placement::topology::parse::LEAVE_OUT;
+use crate::placement::topology::{Node, Topology};
 use crate::plan::options::invalid;
 use crate::plan::{Options, PlanError, majority};
 
@@ -79,10 +80,7 @@ fn local_datacenters(
     } else if topology.replication_factor(None).is_none() && all.is_empty() {
         return Err(invalid(
             wanted.map_or("local_quorum", |_| "datacenter"),
-            format!(
-                "only Cassandra has local quorums; {}",
-                TopologyError::LEAVE_OUT
-            ),
+            format!("only Cassandra has local quorums; {LEAVE_OUT}"),
         ));
     } else if all.is_empty() {
         return Err(invalid(

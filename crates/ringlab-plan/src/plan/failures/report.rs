@@ -7,7 +7,7 @@ use ringlab_core::keyspace::Load;
 use crate::placement::topology::list;
 use crate::plan::format::count;
 use crate::plan::majority::Stoppage;
-use crate::plan::{Cell, Document, Input, Measure, Report, Table};
+use crate::plan::{Cell, Document, KeySummary, Measure, Report, Table};
 
 /// The effects of outages. Each list has the worst first.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -20,7 +20,7 @@ pub struct Failures {
     /// The system and its settings.
     pub placement: String,
     /// The keys that were read.
-    pub input: Input,
+    pub input: KeySummary,
     /// Assumptions and caveats.
     pub notes: Vec<String>,
     /// The most copies of any key.

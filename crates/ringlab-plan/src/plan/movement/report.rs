@@ -7,7 +7,8 @@ use crate::plan::document::Builder;
 use crate::plan::format::{bytes, capitalized, count, duration, factor, percent};
 use crate::plan::shares::peak;
 use crate::plan::{
-    BrokerLoad, Cell, Document, HotKey, Input, Measure, NodeLoad, Report, SlotMove, Table, Transfer,
+    BrokerLoad, Cell, Document, HotKey, KeySummary, Measure, NodeLoad, NodeTransfer, Report,
+    SlotMove, Table,
 };
 
 /// The cost and effect of a change.
@@ -21,7 +22,7 @@ pub struct Plan {
     /// The system and its settings.
     pub placement: String,
     /// The keys that were read.
-    pub input: Input,
+    pub input: KeySummary,
     /// Assumptions and caveats.
     pub notes: Vec<String>,
     /// If false, the plan describes today's cluster.
@@ -70,7 +71,7 @@ pub struct Plan {
     /// The nodes, with new ones last.
     pub nodes: Vec<NodeLoad>,
     /// The transfers, largest first.
-    pub transfers: Vec<Transfer>,
+    pub transfers: Vec<NodeTransfer>,
     /// The Redis slots to move.
     pub slot_moves: Vec<SlotMove>,
     /// The hottest keys.
@@ -248,7 +249,7 @@ impl Report for Plan {
     }
 }
 
-pub(crate) fn node_table(nodes: &[NodeLoad], input: &Input) -> Table {
+pub(crate) fn node_table(nodes: &[NodeLoad], input: &KeySummary) -> Table {
     let table = with_leaders(named_nodes(nodes, input));
     before_and_after(table, input, |row| [row.before, row.after]).build()
 }
@@ -263,14 +264,14 @@ fn with_leaders(table: Builder<'_, NodeLoad>) -> Builder<'_, NodeLoad> {
         })
 }
 
-fn named_nodes<'a>(nodes: &'a [NodeLoad], input: &Input) -> Builder<'a, NodeLoad> {
+fn named_nodes<'a>(nodes: &'a [NodeLoad], input: &KeySummary) -> Builder<'a, NodeLoad> {
     let noun = capitalized(&input.terms.node);
     Table::of("nodes", &format!("{noun}s"), nodes).column(&noun, |row| Cell::text(&row.name))
 }
 
 fn before_and_after<'a, T>(
     mut table: Builder<'a, T>,
-    input: &Input,
+    input: &KeySummary,
     loads: fn(&T) -> [Load; 2],
 ) -> Builder<'a, T> {
     for (name, by) in Table::MEASURES {
@@ -283,7 +284,7 @@ fn before_and_after<'a, T>(
     table
 }
 
-pub(crate) fn slot_table(moves: &[SlotMove], input: &Input) -> Table {
+pub(crate) fn slot_table(moves: &[SlotMove], input: &KeySummary) -> Table {
     let range = |&(first, last): &(u16, u16)| {
         if first == last {
             first.to_string()
@@ -302,7 +303,7 @@ pub(crate) fn slot_table(moves: &[SlotMove], input: &Input) -> Table {
         .build()
 }
 
-pub(crate) fn hot_key_table(keys: &[HotKey], input: &Input) -> Table {
+pub(crate) fn hot_key_table(keys: &[HotKey], input: &KeySummary) -> Table {
     Table::of("hot-keys", "Hot keys", keys)
         .column("Key", |row| Cell::key(&row.key))
         .column(&capitalized(&input.terms.owner), |row| {

@@ -28,13 +28,13 @@ fn a_repeated_key_counts_once_up_to_the_limit() {
         };
         assert_eq!(
             analysis.finish().unwrap().input,
-            Input {
+            KeySummary {
                 rows: 5,
                 total,
                 unchecked_rows,
                 sampled_keys: None,
                 hashed: "the whole key".into(),
-                ..Input::default()
+                ..KeySummary::default()
             }
         );
     }

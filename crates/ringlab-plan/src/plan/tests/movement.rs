@@ -27,7 +27,7 @@ fn checked_plan(before: &Topology, change: &Change, options: &Options) -> Plan {
         targets.retain(|node| !sources.contains(node));
         let copies: Vec<_> = migration.moves(key.as_bytes()).collect();
         assert!(copies.iter().map(|copy| copy.to).eq(&targets));
-        for KeyMove { from, to, .. } in copies {
+        for MovedKey { from, to, .. } in copies {
             assert!(sources.iter().any(|source| source == from));
             *transfers
                 .entry((from.to_owned(), to.to_owned()))

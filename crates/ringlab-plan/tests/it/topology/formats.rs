@@ -1,6 +1,6 @@
 //! The forms in which tools print a topology, and the rules of the programs that read them.
 
-use ringlab_plan::placement::topology::whisper_metric;
+use ringlab_plan::internal::whisper_metric;
 use ringlab_plan::plan::{self, Location};
 use serde_json::Value;
 

@@ -2,7 +2,7 @@
 
 use proptest::prelude::*;
 use proptest::test_runner::{Config, TestRng, TestRunner};
-use ringlab_plan::plan::format::{count, percent};
+use ringlab_plan::internal::format::{count, percent};
 use ringlab_plan::plan::{self, Analysis, Change, Location, Options};
 
 use super::*;

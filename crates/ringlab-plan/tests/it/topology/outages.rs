@@ -5,8 +5,8 @@ use std::fmt::Write;
 
 use proptest::collection::vec;
 use proptest::prelude::*;
+use ringlab_plan::internal::format::percent;
 use ringlab_plan::placement::redis_slot;
-use ringlab_plan::plan::format::percent;
 use ringlab_plan::plan::{self, Change, Failures, Location, Options, Outage};
 
 use super::headlines::{KEYS, keys, run, runner, sentences};

@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use ringlab_plan::internal::format::plural;
 use ringlab_plan::placement::topology::{LogField, Node, Role, Topology};
-use ringlab_plan::plan::format::plural;
 
 use super::topology::median_weight;
 use crate::wire::plan::{NodeRow, Outline, Staged};

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use ringlab_core::keyspace::Keyspace;
+use ringlab_plan::internal::{Dump, format, use_charts};
 use ringlab_plan::placement::Topology;
 use ringlab_plan::plan::{
-    self, Analysis, Change, Dump, Migration, MoveFormat, NodeLoad, Options, Plan, PlanError, Step,
-    format,
+    self, Analysis, Change, Migration, MoveFormat, NodeLoad, Options, Plan, PlanError, Step,
 };
 use ringlab_sim::engine::protocol::ClusterSpec;
 use ringlab_sim::lab::sampling::stride;
@@ -165,7 +165,7 @@ impl Run {
             }
             Question::Comparison => {
                 self.options.traced_keys = TRACED_KEYS;
-                self.options.is_charted = true;
+                use_charts(&mut self.options);
                 // A node's name decides what moves, so this must be the node that Add node would add.
                 let is_example = change.is_empty() && self.inputs.config.is_simulated();
                 let next = is_example.then(|| self.spec.next_node()).flatten();

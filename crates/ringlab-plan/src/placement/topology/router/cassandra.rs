@@ -6,7 +6,9 @@ use std::sync::Arc;
 use md5::{Digest, Md5};
 
 use super::super::node::list;
-use super::super::{Edit, Failover, Hashed, KeyKind, KeyType, Layout, Node, Unhashed, invalid};
+use super::super::{
+    Edit, Failover, Hashed, KeyKind, KeyType, Node, RangeLayout, Unhashed, invalid,
+};
 use super::{Built, Router, Settings, fill, require_active};
 use crate::placement::cassandra::{FIXED_TOPOLOGY, unsigned};
 use crate::placement::{
@@ -292,9 +294,9 @@ impl Router for TokenRouter {
         &self.datacenters
     }
 
-    fn layout(&self) -> Option<Layout> {
+    fn layout(&self) -> Option<RangeLayout> {
         let position = |&token: &i128| self.partitioner.position(token);
-        Some(Layout::ring(self.tokens.iter().map(position), |end| {
+        Some(RangeLayout::ring(self.tokens.iter().map(position), |end| {
             let range = self.tokens.partition_point(|token| position(token) < end);
             self.owners[range % self.tokens.len()]
         }))

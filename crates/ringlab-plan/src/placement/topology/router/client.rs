@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::super::{Edit, Failover, Layout, Node};
+use super::super::{Edit, Failover, Node, RangeLayout};
 use super::{Built, Router, Settings, require_active};
 use crate::placement::registry::Descriptor;
 use crate::placement::{Continuum, System, SystemTable, Table};
@@ -46,8 +46,8 @@ impl Router for Client {
         self.ring.len()
     }
 
-    fn layout(&self) -> Option<Layout> {
-        Some(Layout::ring(self.ring.range_ends(), |hash| {
+    fn layout(&self) -> Option<RangeLayout> {
+        Some(RangeLayout::ring(self.ring.range_ends(), |hash| {
             self.ring.owner(hash)
         }))
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::super::{Edit, Failover, Layout, Node, Role, Unhashed, WeightRange};
+use super::super::{Edit, Failover, Node, RangeLayout, Role, Unhashed, WeightRange};
 use super::table::{Shape, Table};
 use super::{Built, KeyPart, Proxy, Router, Settings, select};
 use crate::placement::registry::Descriptor;
@@ -170,7 +170,7 @@ impl Router for Cluster {
         Vec::from_iter(self.panics.then(|| note.to_owned()))
     }
 
-    fn layout(&self) -> Option<Layout> {
+    fn layout(&self) -> Option<RangeLayout> {
         Some(self.table.layout())
     }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use ringlab_core::ring::hash::token;
 
 use super::super::layout::entry_position;
-use super::super::{Edit, Failover, Layout, LayoutKind, Node};
+use super::super::{Edit, Failover, LayoutKind, Node, RangeLayout};
 use super::{Altered, Built, Router, Settings, require_active};
 use crate::placement::registry::{Descriptor, Kind, PARTITIONS, VIRTUAL_NODES};
 use crate::placement::system::memcached::dalli_key;
@@ -118,13 +118,17 @@ impl Router for General {
         }
     }
 
-    fn layout(&self) -> Option<Layout> {
+    fn layout(&self) -> Option<RangeLayout> {
         let kind = LayoutKind::Buckets;
         if matches!(self.descriptor.kind(), Kind::Modulo) {
-            return Some(Layout::table(kind, self.placement().nodes().len(), Some));
+            return Some(RangeLayout::table(
+                kind,
+                self.placement().nodes().len(),
+                Some,
+            ));
         }
         let owners = self.table()?;
-        Some(Layout::table(kind, owners.len(), |entry| {
+        Some(RangeLayout::table(kind, owners.len(), |entry| {
             Some(owners[entry].into())
         }))
     }

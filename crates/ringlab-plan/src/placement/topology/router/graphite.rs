@@ -10,7 +10,9 @@ use ringlab_core::ring::REPLICAS_MAX;
 
 use self::rules::Rules;
 pub(crate) use self::rules::{Action, Rule};
-use super::super::{Edit, Failover, Hashed, KeyKind, Layout, Node, Profile, Unhashed, invalid};
+use super::super::{
+    Edit, Failover, Hashed, KeyKind, Node, Profile, RangeLayout, Unhashed, invalid,
+};
 use super::{Altered, Built, Router, Settings, require_active};
 use crate::placement::Continuum;
 use crate::placement::registry::{Descriptor, Family};
@@ -257,10 +259,10 @@ impl Router for Cluster {
     }
 
     /// The ring uses half of the scale, to leave room for the points that collisions move.
-    fn layout(&self) -> Option<Layout> {
+    fn layout(&self) -> Option<RangeLayout> {
         let ring = self.continuum()?;
         let ends = ring.range_ends().map(|end| end.saturating_mul(2));
-        Some(Layout::ring(ends, |end| ring.owner(end / 2)))
+        Some(RangeLayout::ring(ends, |end| ring.owner(end / 2)))
     }
 
     fn position(&self, key: &[u8]) -> Option<u64> {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::super::{Edit, Failover, Layout, Node, Unhashed, WeightRange, invalid};
+use super::super::{Edit, Failover, Node, RangeLayout, Unhashed, WeightRange, invalid};
 use super::table::{Shape, Table};
 use super::{Built, Case, KeyPart, Proxy, Router, Settings};
 use crate::placement::registry::Descriptor;
@@ -257,7 +257,7 @@ impl Router for Backend {
         self.settings.key.of(key).err()
     }
 
-    fn layout(&self) -> Option<Layout> {
+    fn layout(&self) -> Option<RangeLayout> {
         Some(self.table.layout())
     }
 

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use super::super::{
-    Edit, Failover, Hashed, KeyKind, KeyType, Layout, Node, Profile, Unhashed, invalid,
+    Edit, Failover, Hashed, KeyKind, KeyType, Node, Profile, RangeLayout, Unhashed, invalid,
 };
 use super::{Built, Router, Settings, fill, require_active};
 use crate::placement::PlacementError;
@@ -178,7 +178,7 @@ impl Router for Topic {
         })
     }
 
-    fn layout(&self) -> Option<Layout> {
+    fn layout(&self) -> Option<RangeLayout> {
         None
     }
 

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::super::{Edit, Failover, Layout, Node, Role, Unhashed, WeightRange};
+use super::super::{Edit, Failover, Node, RangeLayout, Role, Unhashed, WeightRange};
 use super::table::{Shape, Table};
 use super::{Built, KeyPart, Proxy, Router, Settings, select};
 use crate::placement::distinct::first_distinct;
@@ -192,7 +192,7 @@ impl Router for Upstream {
         self.part(key).err()
     }
 
-    fn layout(&self) -> Option<Layout> {
+    fn layout(&self) -> Option<RangeLayout> {
         Some(self.table.layout())
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::super::layout::entry_position;
-use super::super::{Edit, Failover, Hashed, Layout, LayoutKind, Node, Profile, Role, invalid};
+use super::super::{Edit, Failover, Hashed, LayoutKind, Node, Profile, RangeLayout, Role, invalid};
 use super::{Built, Router, Settings, fill};
 use crate::placement::redis::FIXED_TOPOLOGY;
 use crate::placement::{PlacementError, REDIS_SLOTS, redis_slot};
@@ -91,10 +91,12 @@ impl Router for SlotRouter {
         Hashed::key(Some(*b"{}"))
     }
 
-    fn layout(&self) -> Option<Layout> {
-        Some(Layout::table(LayoutKind::Slots, self.slots.len(), |slot| {
-            self.master(slot)
-        }))
+    fn layout(&self) -> Option<RangeLayout> {
+        Some(RangeLayout::table(
+            LayoutKind::Slots,
+            self.slots.len(),
+            |slot| self.master(slot),
+        ))
     }
 
     fn position(&self, key: &[u8]) -> Option<u64> {

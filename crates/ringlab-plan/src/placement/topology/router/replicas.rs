@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::super::{Edit, Failover, Hashed, KeyType, Layout, Node, Profile, Topology, invalid};
+use super::super::{
+    Edit, Failover, Hashed, KeyType, Node, Profile, RangeLayout, Topology, invalid,
+};
 use super::{Built, Router, Settings, fill};
 
 struct Replicas {
@@ -87,7 +89,7 @@ impl Router for Replicas {
         })
     }
 
-    fn layout(&self) -> Option<Layout> {
+    fn layout(&self) -> Option<RangeLayout> {
         None
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use ringlab_core::ring::hash::{Token, token};
 use ringlab_core::ring::{NodeId, NodeSpec, Replication, Ring, Spread, Weight};
 
-use super::super::{Edit, Failover, Layout, Node};
+use super::super::{Edit, Failover, Node, RangeLayout};
 use super::{Built, Router, Settings, fill, require_active};
 use crate::placement::PlacementError;
 use crate::placement::distinct::first_distinct;
@@ -96,9 +96,9 @@ impl Router for RingRouter {
         self.ring.points().count()
     }
 
-    fn layout(&self) -> Option<Layout> {
+    fn layout(&self) -> Option<RangeLayout> {
         let ends = self.ring.points().map(|(token, _)| token.0);
-        Some(Layout::ring(ends, |end| {
+        Some(RangeLayout::ring(ends, |end| {
             self.ring.primary(Token(end)).map(NodeId::index)
         }))
     }

@@ -1,7 +1,7 @@
 //! The two lookup tables that proxies use: a ring of points, and buckets indexed by remainder.
 
 use super::super::layout::entry_position;
-use super::super::{Layout, LayoutKind, Node};
+use super::super::{LayoutKind, Node, RangeLayout};
 use crate::placement::distinct::first_distinct;
 use crate::placement::system::{check_point_limit, numbered, total_weight, widen};
 use crate::placement::{Continuum, PlacementError, WeightedNode};
@@ -104,11 +104,11 @@ impl Table {
         }
     }
 
-    pub(super) fn layout(&self) -> Layout {
+    pub(super) fn layout(&self) -> RangeLayout {
         match &self.shape {
-            Shape::Ring(ring) => Layout::ring(ring.range_ends(), |hash| self.owner(hash)),
+            Shape::Ring(ring) => RangeLayout::ring(ring.range_ends(), |hash| self.owner(hash)),
             Shape::Buckets(owners) => {
-                Layout::table(LayoutKind::Buckets, owners.len().max(1), |bucket| {
+                RangeLayout::table(LayoutKind::Buckets, owners.len().max(1), |bucket| {
                     self.owner(bucket as u64)
                 })
             }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::super::{Edit, Failover, Hashed, Layout, Node, WeightRange};
+use super::super::{Edit, Failover, Hashed, Node, RangeLayout, WeightRange};
 use super::table::{Shape, Table};
 use super::{Built, Proxy, Router, Settings, require_active, select};
 use crate::placement::redis::hash_tag;
@@ -162,7 +162,7 @@ impl Router for Pool {
         Hashed::key(self.settings.hash_tag)
     }
 
-    fn layout(&self) -> Option<Layout> {
+    fn layout(&self) -> Option<RangeLayout> {
         Some(self.table.layout())
     }
 
