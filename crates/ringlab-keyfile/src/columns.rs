@@ -154,7 +154,8 @@ fn has_header(rows: &[Vec<String>], syntax: Syntax, options: &Options) -> bool {
     };
     let is_known = |name: &str| Role::ALL.iter().any(|role| role.rank(name).is_some());
     let body = Columns::new(None, &rows[1..]);
-    if first().any(is_number) {
+    let is_placeholder = |name: &str| number::is_placeholder(name.as_bytes());
+    if first().any(is_number) || first().any(is_placeholder) && !first().any(is_known) {
         false
     } else if syntax == Syntax::Table || first().any(is_chosen) {
         true
@@ -414,8 +415,11 @@ impl<'a> Columns<'a> {
     }
 
     fn is_numeric(&self, column: usize) -> bool {
-        2 * self.values(column).filter(|value| is_number(value)).count()
-            > self.values(column).count()
+        let known = || {
+            self.values(column)
+                .filter(|value| !number::is_placeholder(value.as_bytes()))
+        };
+        2 * known().filter(|value| is_number(value)).count() > known().count()
     }
 
     /// Returns `false` for a column that is plainly text. Its other faults make bad rows.

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use ringlab_plan::placement::topology::KeyKind;
 use serde::de::IgnoredAny;
 
-use super::number::is_number;
+use super::number::{is_number, is_placeholder};
 use super::options::needs;
 use super::split::{json, kafka, logs, redis, text};
 use super::{Options, ReadError, Report, Role, Syntax, noise};
@@ -328,10 +328,11 @@ fn is_header(lines: &[&str], syntax: Syntax, needs_numbers: bool) -> bool {
         .iter()
         .find(|line| !line.is_empty())
         .map(|line| fields(line, syntax));
+    let is_amount = |field: &str| is_number(field) || is_placeholder(field.as_bytes());
     let fits = match next {
         Some(row) => {
             row.len() > 1
-                && (!needs_numbers || (row.len() == names.len() && row.into_iter().any(is_number)))
+                && (!needs_numbers || (row.len() == names.len() && row.into_iter().any(is_amount)))
         }
         None => !needs_numbers,
     };

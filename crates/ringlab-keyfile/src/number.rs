@@ -5,6 +5,32 @@ use ringlab_core::keyspace::LOAD_MAX;
 /// Marks that can only separate thousands. The last is a no-break space that is not UTF-8.
 const SEPARATORS: [char; 7] = [' ', '\'', '’', '\u{a0}', '\u{2009}', '\u{202f}', '\u{fffd}'];
 
+/// What spreadsheets, databases and people write in place of a number that they lack.
+const PLACEHOLDERS: [&str; 17] = [
+    "n/a",
+    "#n/a",
+    "n.a.",
+    "na",
+    "<na>",
+    "nan",
+    "null",
+    r"\n",
+    "nil",
+    "none",
+    "unknown",
+    "undefined",
+    "?",
+    "-",
+    "--",
+    "–",
+    "—",
+];
+
+pub(super) fn is_placeholder(field: &[u8]) -> bool {
+    let is_same = |word: &&str| word.as_bytes().eq_ignore_ascii_case(field);
+    PLACEHOLDERS.iter().any(is_same)
+}
+
 /// Parses a whole number, multiplied by `unit`.
 ///
 /// With no `decimal` mark given, a point or comma separates thousands wherever it can.

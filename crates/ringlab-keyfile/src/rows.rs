@@ -224,10 +224,11 @@ impl Rows {
         let amount =
             |column: Option<usize>, parse: fn(&[u8], Option<char>, u64) -> Option<u64>, unit| {
                 match column.and_then(|column| fields.get(column)).map(unquote) {
-                    None | Some(b"" | b"NULL" | b"null" | br"\N") => Ok(None),
-                    Some(field) => parse(field, self.options.decimal, unit)
-                        .map(Some)
-                        .ok_or_else(|| excerpt(field)),
+                    None | Some(b"") => Ok(None),
+                    Some(field) => match parse(field, self.options.decimal, unit) {
+                        None if !number::is_placeholder(field) => Err(excerpt(field)),
+                        amount => Ok(amount),
+                    },
                 }
             };
         let value = |column: usize| {

@@ -177,6 +177,21 @@ fn reads_counts_in_other_shapes() {
 }
 
 #[test]
+fn a_key_stays_when_its_count_is_unknown() {
+    assert_all_read_as(
+        "a=1 b=5 c=6 d=1",
+        &[
+            "key,hits\na,n/a\nb,5\nc,6\nd,#N/A\n",
+            "key,hits,bytes\na,NaN,-\nb,5,?\nc,6,\nd,NULL,unknown\n",
+            "a,NaN\nb,5\nc,6\nd,1\n",
+            "a,N/A\nb,5\nc,6\nd,-\n",
+            "a\tN/A\nb\t5\nc\t6\nd\t1\n",
+            r#"{"a":"n/a","b":5,"c":6,"d":null}"#,
+        ],
+    );
+}
+
+#[test]
 fn reads_keys_that_contain_delimiters() {
     assert_all_read_as(
         "é|1=1 b,\"c]=1",

@@ -32,6 +32,8 @@ impl Role {
         match self {
             // Keys themselves, such as `user:1:name`, must not look like a header.
             _ if name.contains([':', '/']) && !name.ends_with("/s") => None,
+            // `NaN` would otherwise be split into two words, of which `n` names a count.
+            _ if number::is_placeholder(name.as_bytes()) => None,
             Self::Key if standard == Some(0) => standard,
             Self::Key if standard.is_some() => Some(2),
             Self::Key => {

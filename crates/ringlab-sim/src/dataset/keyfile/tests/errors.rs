@@ -32,7 +32,7 @@ fn reports_bad_row_reasons() {
         "b,99999999999999999999",
         &format!("requests \"99999999999999999999\": {whole}"),
     );
-    bad_row("a,1", "b,1,NaN", &format!("bytes \"NaN\": {whole}"));
+    bad_row("a,1", "b,1,big", &format!("bytes \"big\": {whole}"));
     bad_row("a,1", "b,1,2,3", "more than 3 columns");
     bad_row("a,1", &format!("{long},1"), too_long);
     bad_row("a", &long, too_long);
