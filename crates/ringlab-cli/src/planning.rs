@@ -76,7 +76,7 @@ pub(crate) trait Question: Args {
         None
     }
 
-    fn answer(self, common: &Common, cluster: Cluster) -> Result<()>;
+    fn answer(self, common: &Common, cluster: &mut Cluster) -> Result<()>;
 }
 
 #[derive(Args)]
@@ -105,7 +105,8 @@ impl<Q: Question> Invocation<Q> {
             .open(&common.keys, question.target(), Q::COVERS_ALL_TOPICS)
             .and_then(|mut cluster| {
                 cluster.keys.notes.extend(common.presentation.unused());
-                question.answer(&common, cluster)
+                question.answer(&common, &mut cluster)?;
+                common.keys.check_complete(&cluster.keys)
             });
         common.presentation.output.finish(result.map_err(name_flag))
     }
@@ -136,17 +137,17 @@ impl Question for Plan {
         self.change.to.as_deref()
     }
 
-    fn answer(self, common: &Common, mut cluster: Cluster) -> Result<()> {
+    fn answer(self, common: &Common, cluster: &mut Cluster) -> Result<()> {
         let mut options = Options::default();
         (options.by, options.bandwidth) = (Some(self.by), self.bandwidth);
         (options.default_bytes, options.hot_keys) = (self.default_bytes, self.hot_keys);
-        let change = self.change.resolve(&mut cluster)?;
+        let change = self.change.resolve(cluster)?;
         let analysis = plan::plan(&cluster.topology, &change, &options)?;
-        let files = self.artifacts.prepare(&mut cluster)?;
+        let files = self.artifacts.prepare(cluster)?;
         let mut plan = cluster.keys.analyze(analysis)?;
         plan.notes
-            .extend(files.write(&mut cluster, &change, &plan.slot_moves)?);
-        common.presentation.print(&plan, &cluster)
+            .extend(files.write(cluster, &change, &plan.slot_moves)?);
+        common.presentation.print(&plan, cluster)
     }
 }
 
@@ -166,18 +167,18 @@ pub(crate) struct Balance {
 }
 
 impl Question for Balance {
-    fn answer(self, common: &Common, mut cluster: Cluster) -> Result<()> {
+    fn answer(self, common: &Common, cluster: &mut Cluster) -> Result<()> {
         let mut options = Options::default();
         (options.by, options.budget) = (self.by, self.budget);
         options.weights_are_capacity = self.weights_are_capacity;
-        let files = self.artifacts.prepare(&mut cluster)?;
+        let files = self.artifacts.prepare(cluster)?;
         let mut balance = cluster
             .keys
             .analyze(plan::balance(&cluster.topology, &options)?)?;
         balance
             .notes
-            .extend(files.write(&mut cluster, &balance.change(), &balance.slot_moves)?);
-        common.presentation.print(&balance, &cluster)
+            .extend(files.write(cluster, &balance.change(), &balance.slot_moves)?);
+        common.presentation.print(&balance, cluster)
     }
 }
 
@@ -205,7 +206,7 @@ pub(crate) struct Failures {
 impl Question for Failures {
     const COVERS_ALL_TOPICS: bool = true;
 
-    fn answer(self, common: &Common, mut cluster: Cluster) -> Result<()> {
+    fn answer(self, common: &Common, cluster: &mut Cluster) -> Result<()> {
         let mut options = Options::default();
         (options.read_quorum, options.write_quorum) = (self.read_quorum, self.write_quorum);
         options.pairs = self.pairs;
@@ -213,7 +214,7 @@ impl Question for Failures {
         let failures = cluster
             .keys
             .analyze(plan::failures(&cluster.topology, &options)?)?;
-        common.presentation.print(&failures, &cluster)
+        common.presentation.print(&failures, cluster)
     }
 }
 
@@ -234,14 +235,14 @@ impl Question for Compare {
         self.change.to.as_deref()
     }
 
-    fn answer(self, common: &Common, mut cluster: Cluster) -> Result<()> {
+    fn answer(self, common: &Common, cluster: &mut Cluster) -> Result<()> {
         let mut options = Options::default();
         (options.by, options.algorithms) = (Some(self.by), self.algorithms);
-        let change = self.change.resolve(&mut cluster)?;
+        let change = self.change.resolve(cluster)?;
         let comparison =
             cluster
                 .keys
                 .analyze(plan::compare(&cluster.topology, &change, &options)?)?;
-        common.presentation.print(&comparison, &cluster)
+        common.presentation.print(&comparison, cluster)
     }
 }

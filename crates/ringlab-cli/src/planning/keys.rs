@@ -7,7 +7,7 @@ use std::num::NonZeroU32;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::Args;
 use indicatif::ProgressBar;
 use ringlab_core::keyspace::KeyError;
@@ -64,9 +64,27 @@ pub(super) struct KeyArgs {
     /// Read a row such as "Total" as a key
     #[arg(long)]
     keep_totals: bool,
+    /// Exit with 0 even if rows that cannot be read are left out
+    #[arg(long)]
+    allow_bad_rows: bool,
 }
 
 impl KeyArgs {
+    /// Fails if the answer lacks rows of the file, unless the user has allowed that.
+    pub(super) fn check_complete(&self, keys: &Keys) -> Result<()> {
+        if let Some(report) = &keys.report
+            && let Some(first) = report.first_bad.first()
+            && !self.allow_bad_rows
+        {
+            bail!(
+                "the result lacks {} of the key file, starting with {first}; correct the file, or \
+                 set --allow-bad-rows",
+                plural(report.bad_rows, "bad row")
+            );
+        }
+        Ok(())
+    }
+
     /// Returns a note on the flags that describe a key file, if there is none.
     fn unused(&self) -> Option<String> {
         let flags = [
@@ -79,6 +97,7 @@ impl KeyArgs {
             ("--bytes-column", self.bytes_column.is_some()),
             ("--decimal", self.decimal.is_some()),
             ("--keep-totals", self.keep_totals),
+            ("--allow-bad-rows", self.allow_bad_rows),
         ];
         let given = flags.into_iter().filter(|&(_, is_given)| is_given);
         let given: Vec<_> = given.map(|(flag, _)| flag).collect();

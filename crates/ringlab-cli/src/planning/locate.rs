@@ -42,7 +42,7 @@ pub(super) struct Listing {
 }
 
 impl Question for Locate {
-    fn answer(self, common: &Common, mut cluster: Cluster) -> Result<()> {
+    fn answer(self, common: &Common, cluster: &mut Cluster) -> Result<()> {
         let mut listing = Listing {
             locator: Locator::new(&cluster.topology, &self.algorithms)?,
             head: Vec::new(),
@@ -67,7 +67,7 @@ impl Question for Locate {
             Some(_) => {}
             None => ensure!(listing.total > 0, "no keys; name some, or give --keys FILE"),
         }
-        common.presentation.print_listing(listing, &cluster)
+        common.presentation.print_listing(listing, cluster)
     }
 }
 

@@ -56,6 +56,29 @@ fn lists_each_moving_key_from_stdin_once() {
 }
 
 #[test]
+fn a_result_without_some_rows_is_written_but_fails() {
+    let cli = workspace(&[("keys", "key,hits\na,1\nb,many\nc,n/a\nd,2\n")]);
+    let command = "plan --nodes x --add y --remove x --keys keys --moves moved";
+    let message = "lacks 1 bad row of the key file, starting with line 3";
+    cli.fails(&words(command), 1, message);
+    assert_eq!(fs::read_to_string(cli.path("moved")).unwrap(), "a\nc\nd\n");
+    cli.ok(&words(&format!("{command} --allow-bad-rows")));
+    cli.fails(&words("locate --nodes x --keys keys"), 1, message);
+}
+
+#[test]
+fn binary_keys_are_refused_or_listed_exactly() {
+    let (cli, keys) = (workspace(&[]), b"user:1\nid:A\xe0\n");
+    fs::write(cli.path("keys"), keys).unwrap();
+    let command = "plan --nodes x --add y --remove x --keys keys --moves moved.jsonl";
+    cli.fails(&words(command), 1, r#"line 2: "id:A\xe0" is not UTF-8"#);
+    assert!(!cli.path("moved.jsonl").exists());
+    cli.ok(&words(&format!("{command} --encoding utf-8")));
+    let moved = fs::read_to_string(cli.path("moved.jsonl")).unwrap();
+    assert!(moved.contains(r#""keyHex":"69643a41e0""#), "{moved}");
+}
+
+#[test]
 #[ignore = "nightly: large input"]
 fn a_long_listing_has_every_key_in_every_format() {
     let keys: Vec<_> = (100_000..112_000).map(|n| n.to_string()).collect();

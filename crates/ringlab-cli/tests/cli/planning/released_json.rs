@@ -53,7 +53,9 @@ fn every_command_prints_what_b63fe00_printed() {
     for line in read("commands.txt").lines() {
         let (name, command) = line.split_once(": ").unwrap();
         let released = read(&format!("{name}.json")).parse().unwrap();
-        let current = cli.json(&words(command));
+        // The fixture's key file has a bad row, so the exit status says that the result is incomplete.
+        let output = cli.run(&words(&format!("{command} --json")), b"");
+        let current = serde_json::from_slice(&output.stdout).expect(command);
         assert_eq!(difference(name, &released, &current), None, "{command}");
     }
 }
