@@ -53,6 +53,7 @@ pub(super) fn map(
     options: &Options,
     report: &mut Report,
 ) -> Result<Mapping, ReadError> {
+    let is_key_chosen = options.key_column.is_some() || options.format == Some(Syntax::Lines);
     if options
         .decimal
         .is_some_and(|mark| mark != '.' && mark != ',')
@@ -134,6 +135,9 @@ pub(super) fn map(
             && 2 * sample.rows.iter().filter(|row| is_padded(row)).count() > sample.rows.len(),
     };
     columns.describe(&mapping, options, report);
+    if !is_key_chosen {
+        columns.check_not_rounded(key)?;
+    }
     let counts = requests
         .into_iter()
         .chain(bytes.filter(|_| mapping.unit == 1));
@@ -395,12 +399,19 @@ impl<'a> Columns<'a> {
         if !unused.is_empty() && mapping.requests.is_none() && options.requests_column.is_none() {
             report.note(format!("The numbers in {unused} are not used. If they are requests or bytes, set that column."));
         }
-        if let Some(key) = self
-            .values(mapping.key)
-            .find(|key| key.contains("E+") && is_number(key))
-        {
-            report.note(format!("A spreadsheet seems to have rounded keys such as {key:?}. Export that column as text."));
-        }
+    }
+
+    /// Refuses keys such as `1.23E+11`, which have lost their last digits.
+    fn check_not_rounded(&self, column: usize) -> Result<(), ReadError> {
+        let is_rounded = |key: &&str| key.contains("E+") && is_number(key);
+        self.values(column).find(is_rounded).map_or(Ok(()), |key| {
+            let message = format!(
+                "a spreadsheet seems to have rounded keys such as {key:?}, so export that column as \
+                 text, or choose column {} to take them as they are",
+                column + 1
+            );
+            Err(needs("keyColumn", message))
+        })
     }
 
     fn free(&self) -> impl Iterator<Item = usize> {

@@ -236,6 +236,8 @@ fn the_option_that_an_ambiguous_file_names_settles_it() {
         (b"1,a\n2,b\n3,c", "requestsColumn", "none", "a=1 b=1"),
         (b"key,hits\na,1.200\nb,3.750", "decimal", ".", "a=1 b=4"),
         (b"order 12\norder 13", "format", "lines", "order 12=1"),
+        (b"key,hits\n1.2E+11,5", "keyColumn", "1", "1.2E+11=5"),
+        (b"1.2E+11\n77", "keyColumn", "1", "1.2E+11=1 77=1"),
         (b"a|5\nb|6", "format", "pipes", "a=5"),
     ];
     for &(file, option, value, rows) in cases {

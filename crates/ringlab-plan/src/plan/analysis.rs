@@ -337,6 +337,9 @@ impl<R> Analysis<R> {
         if self.context.input.is_hash_space && self.context.input.unhashed == total {
             return Err(PlanError::NoKeys);
         }
+        if !self.context.input.is_hash_space {
+            self.context.caveats.require_key_type()?;
+        }
         if (total.keys > 0 || self.context.input.is_recorded) && by.of(total) == 0 {
             return Err(invalid(
                 "by",

@@ -117,6 +117,15 @@ impl Locator {
         empty > 0
     }
 
+    /// Checks that the topology says enough to place the counted keys. If not, a report only warns.
+    ///
+    /// # Errors
+    ///
+    /// Fails if Cassandra keys look like numbers, UUIDs or dates, and no key type was given.
+    pub fn check(&self) -> Result<(), PlanError> {
+        self.caveats.require_key_type()
+    }
+
     /// Finds the owners of `key`, without counting it.
     #[must_use]
     pub fn locate(&self, key: &[u8]) -> Location {
@@ -131,7 +140,7 @@ impl Locator {
     }
 
     /// Counts and lists all of `keys`.
-    pub fn locate_all(mut self, keys: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Locations {
+    pub fn locate_all(&mut self, keys: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Locations {
         let mut located = Vec::new();
         for key in keys {
             self.count(key.as_ref(), 1);

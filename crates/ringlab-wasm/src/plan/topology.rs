@@ -93,8 +93,9 @@ impl Topology {
     /// Fails like [`plan::Locator::new`].
     pub fn locate(&self, keys: Vec<Uint8Array>, options: &Object) -> Result<JsValue, JsValue> {
         let options: plan::Options = parse_options(options)?;
-        let locator = plan::Locator::new(&self.0, &options.algorithms).map_err(plan_error)?;
+        let mut locator = plan::Locator::new(&self.0, &options.algorithms).map_err(plan_error)?;
         let locations = locator.locate_all(keys.into_iter().map(|key| key.to_vec()));
+        locator.check().map_err(plan_error)?;
         to_js(&(&locations, locations.document()))
     }
 

@@ -52,6 +52,10 @@ impl From<PlanError> for Stop {
     fn from(error: PlanError) -> Self {
         Self::Failed(match error {
             PlanError::Placement(_) | PlanError::NoNodes => Problem::Change(error.to_string()),
+            PlanError::Option {
+                option: "keyType",
+                message,
+            } => Problem::Other(format!("{message}, as the topology's key type")),
             _ => Problem::Other(error.to_string()),
         })
     }

@@ -27,6 +27,17 @@ fn cli() -> Server {
 }
 
 #[test]
+fn cassandra_keys_that_look_like_numbers_need_a_type() {
+    let cli = cli();
+    fs::write(cli.path("ids"), "42\n7\n").unwrap();
+    for question in ["locate 42", "plan --keys ids"] {
+        let command = format!("{question} --topology ring.txt --replicas east=3");
+        cli.fails(&words(&command), 1, "or text; set --key-type");
+        cli.ok(&words(&format!("{command} --key-type text")));
+    }
+}
+
+#[test]
 #[ignore = "nightly: runs many plans"]
 fn headlines_say_what_matters_first() {
     let cli = cli();
@@ -70,10 +81,6 @@ fn headlines_say_what_matters_first() {
         (
             "plan --topology nodes-with-notes.csv --keys keys --default-bytes 1TB",
             "of 3 nodes",
-        ),
-        (
-            "locate --topology ring.txt --replicas east=3 42",
-            "Warning: these keys look like int or bigint",
         ),
         ("plan --topology cluster-nodes.txt", "% of the hash space"),
         (

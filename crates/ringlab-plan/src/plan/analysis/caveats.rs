@@ -6,7 +6,8 @@ use crate::placement::topology::{Altered, KeyKind, LogField, Topology, Unhashed}
 use crate::plan::dump::Recorded;
 use crate::plan::format::{self, count, plural, verb};
 use crate::plan::headline::{Headline, Rank};
-use crate::plan::{Dump, PartitionCheck};
+use crate::plan::options::invalid;
+use crate::plan::{Dump, PartitionCheck, PlanError};
 
 /// The number of keys from which their type is guessed.
 const GUESSES_MAX: u64 = 1_000;
@@ -166,7 +167,7 @@ impl Caveats {
             // Every record counts for its partition, whatever its key.
             return sentences;
         }
-        if let Some(kind) = self.suspected_type().filter(|_| !self.has_records) {
+        if let Some(kind) = self.doubtful_type() {
             sentences.push(format!(
                 "Warning: these keys look like {kind} values, but are hashed as text; the owners \
                  are wrong unless the column is text, so set the key type."
@@ -294,6 +295,22 @@ impl Caveats {
             )
         });
         [padded, altered, suspected].into_iter().flatten().collect()
+    }
+
+    /// Asks for the key type if hashing the keys as text would probably give the wrong owners.
+    pub(crate) fn require_key_type(&self) -> Result<(), PlanError> {
+        self.doubtful_type().map_or(Ok(()), |kind| {
+            let message = format!(
+                "these keys look like {kind} values, and their owners depend on the column's type, \
+                 so give that type, or text"
+            );
+            Err(invalid("keyType", message))
+        })
+    }
+
+    /// Kafka's producers often write numbers as strings, so their keys only get a note.
+    fn doubtful_type(&self) -> Option<&'static str> {
+        self.suspected_type().filter(|_| !self.has_records)
     }
 
     fn suspected_type(&self) -> Option<&'static str> {
