@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use clap::Args;
 use ringlab_plan::placement::topology::{Edit, Topology};
 use ringlab_plan::plan::Change;
@@ -15,8 +15,9 @@ pub(super) struct ChangeArgs {
     /// Add a node, or a broker of a described Kafka topic
     ///
     /// A node is HOST:PORT, optionally followed by name=, weight= or zone=. For Cassandra,
-    /// tokens=16 stands for 16 random tokens, and tokens=-42,97 for those positions
-    #[arg(long, value_name = "NODE")]
+    /// tokens=16 stands for 16 random tokens, and tokens=-42,97 for those positions.
+    /// A server's line from twemproxy, nginx or HAProxy is read as in its file
+    #[arg(long, value_name = "NODE", allow_hyphen_values = true)]
     add: Vec<String>,
     /// Remove a node or broker, by name, address or id
     #[arg(long, value_name = "NODE")]
@@ -67,6 +68,11 @@ impl ChangeArgs {
 
 /// A Redis master that has joined but has no slots yet counts as new.
 fn add(topology: &Topology, description: &str) -> Result<Edit> {
+    // A YAML item starts with a dash, so the parser lets a flag that follows `--add` through too.
+    ensure!(
+        !description.starts_with("--"),
+        "expected a node after --add"
+    );
     let node = topology.new_node(description)?;
     Ok(match (topology.slots(), topology.find(&node.name)) {
         (Some(slots), Ok(index))

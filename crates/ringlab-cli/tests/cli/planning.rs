@@ -148,6 +148,7 @@ fn errors_name_the_flag_and_spare_the_files() {
         ("plan --keys keys", "--topology"),
         ("plan --nodes 3 --moves old", "--keys"),
         ("plan --nodes 3 --add a:1,b:1", "one at a time"),
+        ("plan --nodes 3 --add --json", "expected a node"),
         ("plan --nodes 3 --virtual-nodes 9999", "--virtual-nodes: "),
         ("plan --nodes 3 --replicas 3,2", "one count"),
         ("plan --partitions 3 --remove 2", "cannot remove"),

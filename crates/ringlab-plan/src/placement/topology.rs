@@ -16,6 +16,7 @@ mod profile;
 pub(super) mod router;
 #[cfg(feature = "serde")]
 mod saved;
+mod server_line;
 pub(super) mod settings;
 mod slips;
 mod unused;

@@ -7,6 +7,7 @@ use ringlab_core::ring::NODES_MAX;
 
 use super::node::find;
 use super::overweight::name_heaviest;
+use super::server_line::{unquoted, without_markup};
 use super::{Node, Role, Topology, invalid, slips, unused};
 use crate::placement::PlacementError;
 
@@ -42,20 +43,31 @@ pub enum Edit {
 
 impl Topology {
     /// Parses a node for [`Edit::Add`]: a name or address, followed by attributes such as
-    /// `weight=2 zone=a`. twemproxy's `host:port:weight name` and HAProxy's `name host:port` work
-    /// too. The weight defaults as it would in the configuration. For Cassandra, `tokens=16` stands
+    /// `weight=2 zone=a`. A server's line from twemproxy, nginx or HAProxy is read as in its file,
+    /// and HAProxy's `name host:port` works too.
+    /// The weight defaults as it would in the configuration. For Cassandra, `tokens=16` stands
     /// for 16 random tokens, while `tokens=-42,97` and `token=16` are positions.
     ///
     /// # Errors
     ///
     /// Fails if an attribute is unknown or malformed.
     pub fn new_node(&self, description: &str) -> Result<Node, PlacementError> {
-        if lists_several_nodes(description) {
+        let line = without_markup(description);
+        if let Some(node) = self.read_server_line(line) {
+            return node.map_err(invalid);
+        }
+        let line = unquoted(line);
+        if lists_several_nodes(&line) {
             return Err(invalid(format!(
                 "{description:?} lists several nodes: give one at a time"
             )));
         }
-        self.router.parse_node(description).map_err(invalid)
+        if is_mapping(&line) {
+            return Err(invalid(format!(
+                "{description:?} is YAML or JSON: give a name or address, and then attributes such as weight=2"
+            )));
+        }
+        self.router.parse_node(&line).map_err(invalid)
     }
 
     /// Applies the edits in order, or none of them.
@@ -230,6 +242,18 @@ impl Topology {
             )
         })
     }
+}
+
+/// Recognizes `name: a` and `{"name":"a"}`, whose first word would pass for a name.
+fn is_mapping(description: &str) -> bool {
+    let is_label = |word: &str| {
+        word.strip_suffix(':')
+            .is_some_and(|it| !it.contains([':', '/']))
+    };
+    description.starts_with('{')
+        || description
+            .split_once(' ')
+            .is_some_and(|(first, _)| is_label(first))
 }
 
 /// Recognizes `a;b` and `a,b`, in which the second word would pass for a part of the first node.

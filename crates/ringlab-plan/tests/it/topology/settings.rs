@@ -302,3 +302,37 @@ fn a_plan_says_when_it_depends_on_past_changes() {
         assert_eq!(notes.contains("order of past changes"), depends, "{notes}");
     }
 }
+
+#[test]
+#[rustfmt::skip]
+fn a_new_servers_line_is_read_as_in_its_file() {
+    let cases: [(&str, &[&str]); 4] = [
+        ("p:\n servers:\n  - 10.0.0.1:11211:1\n  @\n", &[
+            "- 10.0.0.4:11211:1",
+            "- \"10.0.0.4:11211:2 cache-4\"",
+            "- '10.0.0.4:6379:1' # new",
+            "- 10.0.0.4:6379:1 4",
+            "- 10.0.0.4:6379:1 10.0.0.9:6379",
+        ]),
+        ("upstream u {\n server a:80;\n @\n hash $uri consistent;\n}", &[
+            "server 10.0.0.4:80 weight=2 max_fails=3; # new",
+            "server \"b:80\" backup;",
+        ]),
+        ("backend b\n balance uri\n default-server weight 7\n server a a:80\n @\n", &[
+            "server s4 10.0.0.4:80 check inter 2s",
+            "server s4 10.0.0.4:80 weight 2 id 9 disabled",
+        ]),
+        ("a\n@\n", &["b 2 x # new", "\"b\",2"]),
+    ];
+    for (file, lines) in cases {
+        let before = parse(&file.replace('@', "")).unwrap();
+        for line in lines {
+            let mut added = before.clone();
+            added.apply(&[Edit::Add(before.new_node(line).expect(line))]).unwrap();
+            assert_eq!(added.nodes(), parse(&file.replace('@', line)).unwrap().nodes(), "{line}");
+        }
+        for line in ["- name: b", r#"{"name":"b"}"#, "server b:80; server c:80;"] {
+            assert!(before.new_node(line).is_err(), "{file}{line}");
+        }
+    }
+}

@@ -84,10 +84,15 @@ fn next_node(topology: &Topology, nodes: &[Node]) -> Option<String> {
         };
         std::iter::successors(Some(increment(start)), |name| Some(increment(name))).find(is_free)
     };
-    let mut words = vec![unused(&last.name)?];
+    // twemproxy names a server on memcached's port after its host.
+    let is_named_by_host = last.address == Some(format!("{}:11211", last.name));
+    let address = last.address.as_deref();
+    let mut words = Vec::new();
+    if !is_named_by_host {
+        words.push(unused(&last.name)?);
+    }
     words.extend(
-        last.address
-            .as_deref()
+        address
             .filter(|address| *address != last.name)
             .and_then(unused),
     );
@@ -152,7 +157,16 @@ mod tests {
     #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
-    use super::increment;
+    use super::*;
+
+    #[test]
+    fn suggests_an_unnamed_server_for_a_pool_of_them() {
+        let pool = b"p:\n servers:\n - 10.0.0.1:11211:1\n";
+        let topology = Topology::parse(pool, &Default::default()).unwrap();
+        let suggestion = describe(&topology, &[]).next_node;
+        assert_eq!(suggestion, "10.0.0.2:11211");
+        assert_eq!(topology.new_node(&suggestion).unwrap().name, "10.0.0.2");
+    }
 
     #[test]
     fn next_name_keeps_padding_domain_and_port() {
