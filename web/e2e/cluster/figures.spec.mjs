@@ -12,8 +12,8 @@ test('Compare sets the default ring beside a ring of one virtual node', CI, asyn
   await expect(view.locator('.plan-summary')).toContainText('More virtual nodes are enough', { timeout: 90_000 });
   const titles = await view.locator('.thumbnail .chart-title').allTextContents();
   expect(titles.slice(0, 2)).toEqual(['current ring (1 virtual node)', 'ring (160 virtual nodes)']);
-  // One for each algorithm, and the ideal.
-  expect((await view.innerText()).match(/\d\.\d%/g)).toHaveLength(titles.length + 1);
+  // One for each algorithm, the ideal, and what more virtual nodes move.
+  expect((await view.innerText()).match(/\d\.\d%/g)).toHaveLength(titles.length + 2);
 });
 
 test('Details gives what a join moved once, and Find shows a key’s owner', CI, async ({ cluster, page }) => {

@@ -1,9 +1,9 @@
 //! Places the same keys, through the same change, under each algorithm. Only primaries count.
 
+mod advice;
 mod curve;
 mod report;
 mod trial;
-mod verdict;
 
 use ringlab_core::keyspace::Load;
 
@@ -11,6 +11,7 @@ use self::curve::Curve;
 pub use self::report::{Comparison, Contender, CurvePoint, KeyTrace};
 use self::trial::{Trial, members};
 use super::analysis::{Context, Task};
+use super::headline::Headline;
 use super::slots::SlotLoads;
 use super::tally::Tally;
 use super::{Analysis, Change, Options, PlanError, Step, clients};
@@ -45,7 +46,7 @@ pub fn compare(
         algorithms.insert(0, topology.name().parse()?);
     }
     // Alone, a ring with few virtual nodes would speak for consistent hashing as a whole.
-    if options.is_charted && has_other_ring(topology) {
+    if adds_default_ring(topology, options) {
         algorithms.insert(0, topology.name().parse()?);
     }
     let is_example = change.is_empty();
@@ -73,10 +74,10 @@ pub fn compare(
     Analysis::new(topology, options, task)
 }
 
-/// Returns whether the topology is a ring with another number of virtual nodes than the default.
-fn has_other_ring(topology: &Topology) -> bool {
+/// Returns whether a ring with another number of virtual nodes is compared with the default one.
+fn adds_default_ring(topology: &Topology, options: &Options) -> bool {
     let ring = topology.ring();
-    ring.is_some_and(|ring| ring.virtual_nodes() != VIRTUAL_NODES)
+    options.algorithms.is_empty() && ring.is_some_and(|ring| ring.virtual_nodes() != VIRTUAL_NODES)
 }
 
 /// Adds a node like the first that serves keys. In Cassandra it gets random tokens.
@@ -207,17 +208,21 @@ impl Comparing {
             contenders: self.contenders.clone(),
             curve,
         };
-        if context.options.is_charted && has_other_ring(before) {
-            comparison.contenders[1].name += &format!(" ({VIRTUAL_NODES} virtual nodes)");
+        if adds_default_ring(before, &context.options) {
+            comparison.contenders[1].name = advice::default_ring_name();
         }
-        let keys_needed = comparison.keys_needed(self.after.nodes().len());
-        let best = comparison.best().filter(|_| keys_needed.is_none());
-        comparison.recommended = best.map(|row| row.name.clone());
-        let answer = if context.options.is_charted {
-            comparison.verdict(before, self.is_example, keys_needed)
-        } else {
-            comparison.headline(self.is_example, keys_needed)
-        };
+        let mut answer = comparison.disputes();
+        let mut advice = Headline::default();
+        comparison.recommended = comparison.advise(before, self.after.nodes().len(), &mut advice);
+        // Whoever only asks whether clients agree has no change in mind.
+        if !(self.is_example && comparison.has_only_rivals()) {
+            if context.options.is_charted {
+                answer.lead_or_follow(comparison.charted_movement(self.is_example));
+            } else {
+                comparison.describe_movement(self.is_example, &mut answer);
+            }
+            answer.append(advice);
+        }
         comparison.summary = context.summarize(answer, &mut comparison.notes);
         comparison
     }

@@ -67,8 +67,7 @@ pub struct Options {
     pub(super) is_charted: bool,
 }
 
-/// Prepares `compare` for the dashboard. It then adds the default ring to one with another number of
-/// virtual nodes, and its summary leaves each algorithm's figures to the charts.
+/// Makes the summary of `compare` leave the current placement's movement to the dashboard's charts.
 pub const fn use_charts(options: &mut Options) {
     options.is_charted = true;
 }

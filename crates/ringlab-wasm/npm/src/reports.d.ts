@@ -289,7 +289,7 @@ export interface Comparison extends Analysis {
   readonly by: Measure;
   /** The share of keys that a perfectly even placement would move. */
   readonly idealShare: number;
-  /** The most even placement that the system offers and that moves little more than the current or an ideal one, if it has a choice and there are enough keys to tell. */
+  /** The placement to use, if the system has a choice and there are enough keys to tell. It is the current one unless another is much more even, or moves much less. */
   readonly recommended: string | null;
   /** The topology's own placement, then each algorithm with its default settings. */
   readonly contenders: Contender[];
@@ -308,6 +308,8 @@ export interface Contender {
   readonly movedShare: number | null;
   /** For another client of the same servers, the share of keys that it sends elsewhere today. */
   readonly disputedShare: number | null;
+  /** For another placement that the system offers, the share of keys that switching to it moves. */
+  readonly switchShare: number | null;
   /** The highest load of any node relative to its share by weight. */
   readonly peakBefore: number | null;
   /** The same after the change. */

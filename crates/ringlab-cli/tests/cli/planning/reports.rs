@@ -135,7 +135,7 @@ fn headlines_answer_the_question() {
         ("plan --topology nodes-two-line-note.csv", "The busiest of 2 nodes", ""),
         ("plan --topology ring-one-down.txt --replicas dc1=3 --disable 192.0.2.1", "192.0.2.2 is already down", "17.6% of the hash space without a quorum"),
         ("compare --topology servers.txt --keys many-metrics.txt --algorithm hashring --algorithms uhashring-ketama", "Compared with hashring today, uhashring-ketama agrees on every key", ""),
-        ("compare --topology servers.txt --keys many-metrics.txt --algorithm pylibmc", "Compared with libmemcached-modulo", "movement is libmemcached-"),
+        ("compare --topology servers.txt --keys many-metrics.txt --algorithm pylibmc", "Compared with libmemcached-modulo", "switch to libmemcached-"),
         ("compare --topology servers.txt --keys many-metrics.txt --algorithm nginx", "If one node is added", "offers none of the other placements"),
     ] {
         let report = cli.json(&words(command));

@@ -58,7 +58,7 @@ impl Topology {
         Some(Self::build(self.nodes.clone(), |nodes| proxy.build(nodes)))
     }
 
-    pub(super) fn proxy(&self) -> Option<Proxy> {
+    pub(crate) fn proxy(&self) -> Option<Proxy> {
         match self.router.settings()? {
             Settings::Proxy(proxy) => Some(proxy),
             _ => None,

@@ -3,7 +3,7 @@
 use ringlab_core::ring::hash::Token;
 
 use super::curve::RINGS;
-use crate::plan::format::{count, factor, percent};
+use crate::plan::format::{factor, percent};
 use crate::plan::headline::{Headline, Rank};
 use crate::plan::{Cell, Document, KeySummary, Measure, Report, Table};
 
@@ -25,8 +25,8 @@ pub struct Comparison {
     pub by: Measure,
     /// The share of keys that a perfectly even placement would move.
     pub ideal_share: f64,
-    /// The most even placement that the system offers and that moves little more than the current
-    /// or an ideal one, if it has a choice and there are enough keys to tell.
+    /// The placement to use, if the system has a choice and there are enough keys to tell. It is the
+    /// current one unless another is much more even, or moves much less.
     #[cfg_attr(feature = "serde", serde(default))]
     pub recommended: Option<String>,
     /// The topology's own placement, then each algorithm with its default settings.
@@ -57,6 +57,9 @@ pub struct Contender {
     /// For another client of the same servers, the share of keys that it sends elsewhere today.
     #[cfg_attr(feature = "serde", serde(default))]
     pub disputed_share: Option<f64>,
+    /// For another placement that the system offers, the share of keys that switching to it moves.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub switch_share: Option<f64>,
     /// A caveat, or the reason that there are no figures.
     pub note: Option<String>,
     /// The owners of some keys. Reports leave them out.
@@ -94,12 +97,8 @@ pub struct CurvePoint {
 /// The summary does not recommend an algorithm that moves more than this many times as many keys
 /// as the current placement, or as an ideal one if that moves more.
 pub(super) const SIMILAR_MOVEMENT: f64 = 1.25;
-/// The current placement counts as moving at most this many times what is necessary.
-const WASTEFUL_MOVEMENT: f64 = 1.5;
 /// A peak above this is more than the noise of a sample.
 const UNEVEN_PEAK: f64 = 1.1;
-/// With fewer keys than this for each node, chance decides which placement is most even.
-const KEYS_PER_NODE_MIN: u64 = 30;
 
 impl Contender {
     /// Returns the name, marked if this is the topology's own placement.
@@ -111,49 +110,9 @@ impl Contender {
             if self.is_current { " (current)" } else { "" }
         )
     }
-
-    /// `current` is the share of keys that the current placement moves.
-    fn recommendation(&self, current: f64) -> String {
-        let moved = self.moved_share.unwrap_or_default();
-        let condition = if moved <= SIMILAR_MOVEMENT * current {
-            "without much more movement"
-        } else {
-            "with about the ideal movement"
-        };
-        format!(
-            "The most even {condition} is {}, which peaks at {} a fair share and moves {}.",
-            self.label(),
-            factor(self.peak_after.unwrap_or_default()),
-            percent(moved)
-        )
-    }
 }
 
 impl Comparison {
-    /// Returns the minimum number of keys for a recommendation on this many nodes, or `None` if the input
-    /// already has enough.
-    pub(super) fn keys_needed(&self, nodes: usize) -> Option<u64> {
-        let needed = KEYS_PER_NODE_MIN * nodes as u64;
-        (!self.input.is_hash_space && self.input.total.keys < needed).then_some(needed)
-    }
-
-    /// Returns the best algorithm. It is recommended only if [`Self::keys_needed`] returns `None`.
-    pub(super) fn best(&self) -> Option<&Contender> {
-        let offered = self.contenders.iter().filter(|row| row.is_offered);
-        let figures = offered
-            .clone()
-            .filter_map(|row| Some((row.moved_share?, row.peak_after?, row)));
-        let least = figures.clone().map(|(moved, ..)| moved).reduce(f64::min)?;
-        let current = self.contenders.first()?.moved_share?;
-        // A placement that moves nearly everything is no yardstick for the others. Nor is one that
-        // moves less than the ideal, which it can only do by being uneven.
-        let wasteful = WASTEFUL_MOVEMENT * least.max(self.ideal_share);
-        let limit = SIMILAR_MOVEMENT * current.max(self.ideal_share).min(wasteful);
-        let similar = figures.filter(|&(moved, ..)| moved <= limit);
-        let (.., best) = similar.min_by(|a, b| a.1.total_cmp(&b.1))?;
-        (offered.count() > 1).then_some(best)
-    }
-
     /// Starts a headline with the keys on which other clients of the same servers disagree.
     pub(super) fn disputes(&self) -> Headline {
         let (current, mut headline) = (&self.contenders[0], Headline::default());
@@ -185,7 +144,7 @@ impl Comparison {
     }
 
     /// Returns the words before "current placement".
-    pub(super) fn subject(&self, is_example: bool) -> String {
+    fn subject(&self, is_example: bool) -> String {
         if is_example {
             format!("If one {} is added, the", self.input.terms.node)
         } else {
@@ -194,7 +153,7 @@ impl Comparison {
     }
 
     /// Returns the current placement's peak, if being uneven is why it moves less than an ideal one.
-    pub(super) fn uneven_peak(&self) -> Option<f64> {
+    fn uneven_peak(&self) -> Option<f64> {
         let current = &self.contenders[0];
         let peaks = [current.peak_before, current.peak_after];
         let peak = peaks.into_iter().flatten().fold(1.0, f64::max);
@@ -202,12 +161,9 @@ impl Comparison {
         (SIMILAR_MOVEMENT * moved < self.ideal_share && peak > UNEVEN_PEAK).then_some(peak)
     }
 
-    /// `is_example` means that the change is the default one, of adding a node.
-    pub(super) fn headline(&self, is_example: bool, keys_needed: Option<u64>) -> Headline {
-        let mut headline = self.disputes();
-        if is_example && self.has_only_rivals() {
-            return headline;
-        }
+    /// Says what the current placement moves. `is_example` means that the change is the default one, of
+    /// adding a node.
+    pub(super) fn describe_movement(&self, is_example: bool, headline: &mut Headline) {
         let moved = self.contenders[0].moved_share.unwrap_or_default();
         let subject = self.subject(is_example);
         let sentence = format!(
@@ -223,34 +179,22 @@ impl Comparison {
             );
             headline.push(Rank::Context, sentence);
         }
-        self.conclude(&mut headline, keys_needed, |best| {
-            best.recommendation(moved)
-        });
-        headline
     }
 
-    /// Adds the sentence that `recommend` makes of the best algorithm, or says why there is none.
-    pub(super) fn conclude(
-        &self,
-        headline: &mut Headline,
-        keys_needed: Option<u64>,
-        recommend: impl FnOnce(&Contender) -> String,
-    ) {
-        match (self.best(), keys_needed) {
-            (Some(best), None) => headline.push(Rank::Answer, recommend(best)),
-            (Some(_), Some(needed)) => headline.push(
-                Rank::Answer,
-                format!(
-                    "With so few keys, chance decides which placement comes out best. Use at least {} to compare them.",
-                    count(needed)
-                ),
-            ),
-            (None, _) if self.has_only_rivals() => {}
-            (None, _) => headline.push(
-                Rank::Context,
-                "This system offers none of the other placements listed.",
-            ),
-        }
+    /// Like [`Self::describe_movement`], for a reader who has the current figure in a chart.
+    pub(super) fn charted_movement(&self, is_example: bool) -> String {
+        let moved = self.contenders[0].moved_share.unwrap_or_default();
+        let (subject, ideal) = (self.subject(is_example), percent(self.ideal_share));
+        let amount = if self.uneven_peak().is_some() {
+            format!("less than the ideal {ideal} of the keys, but only because it is uneven")
+        } else if moved > SIMILAR_MOVEMENT * self.ideal_share {
+            format!("more than the ideal {ideal} of the keys")
+        } else if SIMILAR_MOVEMENT * moved < self.ideal_share {
+            format!("less than the ideal {ideal} of the keys")
+        } else {
+            format!("about the ideal {ideal} of the keys")
+        };
+        format!("{subject} current placement moves {amount}.")
     }
 }
 

@@ -26,7 +26,7 @@ pub(super) struct Trial {
     moved: Load,
     /// Today's nodes under this placement if it is another client's, and the keys that it disputes.
     client: Option<(Topology, Load)>,
-    /// If this is today's proxy with another setting, the keys that turning it on moves.
+    /// If the system offers this placement instead of today's, the keys that switching to it moves.
     switched: Option<Load>,
 }
 
@@ -67,10 +67,7 @@ impl Trial {
             {
                 contender.name += &format!(" ({setting})");
             }
-            return Ok(Self {
-                switched: Some(Load::default()),
-                ..Self::new(contender, old?.into(), new?.into())
-            });
+            return Ok(Self::new(contender, old?.into(), new?.into()));
         }
         // These systems prepare a key before they hash it, which a bare placement does not.
         let prepares_keys = matches!(algorithm.family(), Family::Kafka | Family::Graphite);
@@ -127,25 +124,29 @@ impl Trial {
         });
         Self {
             indices: indices.collect(),
+            switched: (contender.is_offered && !contender.is_current).then(Load::default),
             contender,
             before,
             after,
             next_row: 0,
             moved: Load::default(),
             client: None,
-            switched: None,
         }
     }
 
     /// Places some keys, and returns the result after the last.
     pub(super) fn step(&mut self, context: &Context) -> Option<Contender> {
+        let today = &context.topology;
         for row in context.sample[self.next_row..].iter().take(STEP_KEYS) {
             let (old, new) = (
                 self.before.place(&row.key, row.load),
                 self.after.place(&row.key, row.load),
             );
             if let Some(switched) = &mut self.switched
-                && old != context.topology.owner(&row.key)
+                && old.map(|old| &self.before.nodes[old].name)
+                    != today
+                        .owner(&row.key)
+                        .map(|owner| &today.nodes()[owner].name)
             {
                 *switched += row.load;
             }
@@ -181,13 +182,19 @@ impl Trial {
                 *load = recorded.load(partition, *load);
             }
         }
-        if let Some(switched) = self.switched {
-            let moved = percent(share(switched));
+        let disputed_share = self.client.as_ref().map(|&(_, load)| share(load));
+        // Another client may have other names for the same servers.
+        let switch_share = self
+            .switched
+            .map(|load| disputed_share.unwrap_or(share(load)));
+        if let Some(moved) = switch_share.filter(|_| context.topology.proxy().is_some()) {
+            let moved = percent(moved);
             self.contender.note = Some(format!("switching to it moves {moved} of the keys once"));
         }
         Contender {
             moved_share: Some(share(self.moved)),
-            disputed_share: self.client.as_ref().map(|&(_, load)| share(load)),
+            disputed_share,
+            switch_share,
             peak_before: Some(self.before.peak(context.options.measure())),
             peak_after: Some(self.after.peak(context.options.measure())),
             trace: match context.options.traced_keys {

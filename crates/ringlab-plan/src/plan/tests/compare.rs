@@ -103,14 +103,14 @@ fn lists_the_current_algorithm_once_and_does_not_recommend_modulo() {
     });
     assert!(report.contenders[1].peak_after < report.contenders[0].peak_after);
     assert!(
-        report.summary.contains("is ring (current)"),
+        report.summary.contains("keep the current one"),
         "{}",
         report.summary
     );
 }
 
 #[test]
-fn the_dashboard_adds_the_default_ring_and_says_when_it_is_enough() {
+fn adds_the_default_ring_and_says_when_it_is_enough() {
     let compared = |virtual_nodes, is_charted| {
         let ring = Topology::with_virtual_nodes(virtual_nodes, nodes(4)).unwrap();
         let options = Options {
@@ -131,15 +131,14 @@ fn the_dashboard_adds_the_default_ring_and_says_when_it_is_enough() {
         few.summary
     );
     assert_eq!(few.recommended.as_deref(), Some("ring"));
-    assert_eq!(few.summary.matches(['%', '×']).count(), 1, "only the ideal");
+    assert!(compared(1, false).summary.contains("enough: with 160 it"));
 
     assert_eq!(default.contenders.len(), general_purpose_count());
     assert!(
-        default.summary.contains("has enough virtual nodes"),
+        default.summary.contains("keep the current one"),
         "{}",
         default.summary
     );
-    assert_eq!(compared(1, false).contenders.len(), general_purpose_count());
 }
 
 #[test]
@@ -155,4 +154,38 @@ fn recommends_nothing_until_it_has_the_keys_that_it_asks_for() {
     let advice = format!("Use at least {needed} to compare them.");
     assert!(few.summary.contains(&advice), "{}", few.summary);
     assert!(compared(needed).recommended.is_some());
+}
+
+#[test]
+fn advises_a_switch_only_for_a_real_gain_and_says_what_it_moves() {
+    let keys = keys(4_000);
+    let compared = |topology: &Topology, algorithm: &str| {
+        let options = Options {
+            algorithms: vec![algorithm.into()],
+            ..Options::default()
+        };
+        let report = run(compare(topology, &Change::default(), &options), &keys);
+        let switch = moved(topology, &cluster(algorithm), &keys).keys as f64 / 4e3;
+        assert_close(report.contenders[1].switch_share.unwrap(), switch);
+        let choices = format!("Of {} and {algorithm},", topology.name());
+        for part in [choices, format!("moves {}", format::percent(switch))] {
+            assert!(report.summary.contains(&part), "{}", report.summary);
+        }
+        report
+    };
+    let slight = compared(&cluster("ring"), "maglev");
+    assert!(slight.contenders[1].peak_after < slight.contenders[0].peak_after);
+    assert_eq!(slight.recommended.as_deref(), Some("ring"));
+
+    let wasteful = compared(&cluster("modulo"), "maglev");
+    assert_eq!(wasteful.recommended.as_deref(), Some("maglev"));
+
+    let ring = Topology::with_virtual_nodes(1, cluster("ring").nodes().to_vec()).unwrap();
+    let uneven = compared(&ring, "maglev");
+    assert_eq!(uneven.recommended.as_deref(), Some("maglev"));
+    assert!(
+        uneven.summary.contains(" virtual nodes, with which"),
+        "{}",
+        uneven.summary
+    );
 }
