@@ -8,14 +8,15 @@ use std::io::Write as _;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use ringlab_sim::dataset::keyfile::{HEAD_BYTES, KeyFile};
-use ringlab_sim::dataset::loading::{ImportError, ImportReport};
+use ringlab_sim::dataset::loading::ImportReport;
+use ringlab_sim::dataset::reader::ReadError;
 
 use crate::INPUT_BYTES_MAX;
 
 const GZIP_MAGIC: &[u8] = b"\x1f\x8b";
 
 /// Each parsed key with its request count and size, and the import report.
-type ParseResult = Result<(Vec<(Vec<u8>, u64, u64)>, ImportReport), ImportError>;
+type ParseResult = Result<(Vec<(Vec<u8>, u64, u64)>, ImportReport), ReadError>;
 
 /// Checks the key file parser on plain or gzip input.
 pub fn key_file(bytes: &[u8]) {
@@ -65,11 +66,11 @@ pub fn key_file(bytes: &[u8]) {
 fn parse(file: &[u8], first_bytes: usize, chunk_bytes: usize) -> ParseResult {
     let mut parser = KeyFile::new("keys", None);
     let (first, rest) = file.split_at(first_bytes.min(file.len()));
-    parser.push(first)?;
+    parser.feed(first)?;
     for chunk in rest.chunks(chunk_bytes) {
-        parser.push(chunk)?;
+        parser.feed(chunk)?;
     }
-    let loaded = parser.finish()?.finish();
+    let loaded = parser.complete()?.finish();
     let keyspace = &loaded.keyspace;
     let row = |row| {
         let load = keyspace.load_of(row);

@@ -6,28 +6,26 @@ mod tests;
 use ringlab_core::keyspace::KeyspaceBuilder;
 pub use ringlab_keyfile::internal::{GZIP_SLICE_BYTES, HEAD_BYTES};
 
-use super::loading::{
-    BadRow, BadRowReason, Format, ImportError, ImportReport, Loader, Loading, Stage, builder,
-};
+use super::loading::{Format, ImportError, ImportReport, Loader, Loading, Stage, builder};
 use super::reader::{Options, ReadError, Reader, Report, Syntax};
 
 /// Maximum file size in bytes, both before and after decompression.
 pub const FILE_BYTES_MAX: u64 = 500_000_000;
 
-/// An incremental key file parser. Call [`push`](Self::push) with each chunk in order, then
-/// [`finish`](Self::finish).
+/// An incremental key file parser. Call [`feed`](Self::feed) with each chunk in order, then
+/// [`complete`](Self::complete).
 ///
 /// ```
 /// use ringlab_sim::dataset::keyfile::KeyFile;
-/// use ringlab_sim::dataset::loading::{ImportError, Format};
+/// use ringlab_sim::dataset::loading::Format;
 /// let mut file = KeyFile::new("pets.csv", None);
-/// file.push(b"key,requ")?;
-/// file.push(b"ests\ncat,30\ndog,x\ncat,12\n")?;
-/// let loaded = file.finish()?.finish();
+/// file.feed(b"key,requ")?;
+/// file.feed(b"ests\ncat,30\ndog,x\ncat,12\n")?;
+/// let loaded = file.complete()?.finish();
 /// assert_eq!(loaded.report.format, Some(Format::Csv));
 /// assert_eq!(loaded.report.total.requests, 42);
 /// assert_eq!(loaded.report.first_bad[0].line, 3);
-/// # Ok::<(), ImportError>(())
+/// # Ok::<(), ringlab_sim::dataset::reader::ReadError>(())
 /// ```
 pub struct KeyFile {
     label: String,
@@ -126,24 +124,6 @@ impl KeyFile {
         self.reader.report()
     }
 
-    /// Like [`feed`](Self::feed), with a less specific error.
-    ///
-    /// # Errors
-    ///
-    /// An ambiguous or cut-off file is an [`ImportError::EveryRowBad`] with no rows.
-    pub fn push(&mut self, bytes: &[u8]) -> Result<(), ImportError> {
-        self.feed(bytes).map_err(nearest_error)
-    }
-
-    /// Like [`complete`](Self::complete), with a less specific error.
-    ///
-    /// # Errors
-    ///
-    /// See [`push`](Self::push).
-    pub fn finish(mut self) -> Result<Loader, ImportError> {
-        self.complete().map_err(nearest_error)
-    }
-
     /// Returns the number of bytes and rows read so far.
     #[must_use]
     pub fn progress(&self) -> Loading {
@@ -167,19 +147,4 @@ fn nearest_format(syntax: Syntax) -> Format {
         Syntax::Json | Syntax::JsonLines => Format::JsonLines,
         _ => Format::Lines,
     }
-}
-
-/// [`ImportError`] is exhaustive too, and has only this way to carry a message.
-fn nearest_error(error: ReadError) -> ImportError {
-    let ReadError::Import(error) = error else {
-        let reason = BadRowReason::Json {
-            column: 0,
-            text: error.to_string(),
-        };
-        return ImportError::EveryRowBad {
-            rows: 0,
-            first: BadRow { line: 1, reason },
-        };
-    };
-    error
 }

@@ -92,9 +92,9 @@ fn load_keys(source: &KeySource, key_file: Option<&str>) -> io::Result<Arc<Keysp
 fn read_keys(label: &str, mut input: impl BufRead) -> io::Result<Arc<Keyspace>> {
     let mut reader = KeyFile::new(label, None);
     while let chunk @ [_, ..] = input.fill_buf()? {
-        reader.push(chunk).map_err(Error::other)?;
+        reader.feed(chunk).map_err(Error::other)?;
         let length = chunk.len();
         input.consume(length);
     }
-    Ok(reader.finish().map_err(Error::other)?.finish().keyspace)
+    Ok(reader.complete().map_err(Error::other)?.finish().keyspace)
 }

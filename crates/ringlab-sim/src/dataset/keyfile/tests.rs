@@ -13,12 +13,12 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 use crate::dataset::loading::{Format, ImportReport, Loaded};
 
-fn read(chunks: &[&[u8]]) -> Result<Loaded, ImportError> {
+fn read(chunks: &[&[u8]]) -> Result<Loaded, ReadError> {
     let mut file = KeyFile::new("keys", None);
     for chunk in chunks {
-        file.push(chunk)?;
+        file.feed(chunk)?;
     }
-    Ok(file.finish()?.finish())
+    Ok(file.complete()?.finish())
 }
 
 fn gzip(bytes: &[u8]) -> Vec<u8> {
@@ -257,7 +257,7 @@ fn parses_sample() {
 fn reports_progress() {
     let mut file = KeyFile::new("keys", Some(80_000));
     let row = b"a,1\n";
-    file.push(&row.repeat(20_000)).unwrap();
+    file.feed(&row.repeat(20_000)).unwrap();
     let progress = file.progress();
     assert_eq!((progress.stage, progress.done), (Stage::Reading, 80_000));
     assert_eq!((progress.total, progress.rows), (Some(80_000), 20_000));

@@ -67,9 +67,9 @@ fn agree(case: &Case, tamper: impl Fn(&[u8]) -> &[u8]) -> Result<(), TestCaseErr
     Ok(())
 }
 
-type Outcome = Result<(Vec<(String, u64, u64)>, ImportReport), ImportError>;
+type Outcome = Result<(Vec<(String, u64, u64)>, ImportReport), ReadError>;
 
-fn outcome(read: Result<Loaded, ImportError>) -> Outcome {
+fn outcome(read: Result<Loaded, ReadError>) -> Outcome {
     read.map(|loaded| (keys(&loaded), loaded.report))
 }
 

@@ -202,12 +202,12 @@ fn concatenates_gzip_members() {
 fn huge_line_is_one_bad_row() {
     let mut file = KeyFile::new("keys", None);
     let chunk = vec![b'x'; 1_000_000];
-    file.push(b"a\n").unwrap();
+    file.feed(b"a\n").unwrap();
     for _ in 0..499 {
-        file.push(&chunk).unwrap();
+        file.feed(&chunk).unwrap();
     }
-    file.push(b"\nb\n").unwrap();
-    let loaded = file.finish().unwrap().finish();
+    file.feed(b"\nb\n").unwrap();
+    let loaded = file.complete().unwrap().finish();
     assert_eq!(loaded.report.total.keys, 2);
     assert_eq!(
         loaded.report.first_bad[0].to_string(),
@@ -220,11 +220,11 @@ fn huge_line_is_one_bad_row() {
 fn rejects_oversized_file() {
     let too_large = "the file is larger than 500000000 bytes, before or after decompression";
     let mut known_size = KeyFile::new("keys", Some(500_000_001));
-    assert_eq!(known_size.push(b"a").unwrap_err().to_string(), too_large);
+    assert_eq!(known_size.feed(b"a").unwrap_err().to_string(), too_large);
     let mut unknown_size = KeyFile::new("keys", None);
     let chunk = vec![b'x'; 10_000_000];
-    (0..50).for_each(|_| unknown_size.push(&chunk).unwrap());
-    assert_eq!(unknown_size.push(b"x").unwrap_err().to_string(), too_large);
+    (0..50).for_each(|_| unknown_size.feed(&chunk).unwrap());
+    assert_eq!(unknown_size.feed(b"x").unwrap_err().to_string(), too_large);
     // The limit also applies to decompressed output.
     let mut reader = Reader::with_limit(Options::default(), 1_000);
     let outcome = reader.push(&gzip(&chunk[..1_001]), &mut |_, _, _| Ok(()));
@@ -238,7 +238,7 @@ fn reports_line_of_excess_key() {
     let mut result = Ok(());
     for thousand in 0..=KEYS_MAX / 1_000 {
         let text: String = (0..1_000).map(|n| format!("{thousand}-{n}\n")).collect();
-        result = file.push(text.as_bytes());
+        result = file.feed(text.as_bytes());
         assert_eq!(result.is_err(), thousand == KEYS_MAX / 1_000);
     }
     assert_eq!(
