@@ -10,6 +10,8 @@
 
 pub mod protocol;
 
+mod active_change;
+mod change_queue;
 mod changes;
 mod checkpoint;
 mod embedding;
@@ -21,16 +23,20 @@ mod faults;
 mod history;
 mod inspect;
 mod interactive;
+mod last_change;
 mod loss;
 mod membership;
 mod modulo;
+mod output;
 mod picture;
 mod primaries;
 mod progress;
 mod rebuild;
 mod records;
 mod report;
+mod request_log;
 mod requests;
+mod rings;
 mod sample;
 mod settings;
 mod snapshot;
@@ -40,34 +46,32 @@ mod takeover;
 mod trace;
 mod undo;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab_core::keyspace::Keyspace;
-use ringlab_core::ring::{NodeId, NodeSpec, Ring};
-use ringlab_core::sorted::SortedMap;
-use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::ring::NodeId;
 use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::time::Instant;
 
+use self::active_change::ActiveChange;
+use self::change_queue::ChangeQueue;
 use self::checkpoint::Checkpoint;
 use self::contents::Contents;
 use self::faults::Faults;
 pub(crate) use self::history::{Before, History, modulo_owners};
 pub(crate) use self::interactive::Hidden;
-use self::modulo::ModuloCounter;
-use self::picture::Bins;
-use self::primaries::Primaries;
-use self::progress::Progress;
+use self::last_change::LastChange;
+use self::output::Output;
+use self::request_log::RequestLog;
 pub use self::requests::ClientId;
+use self::rings::Rings;
 use self::settings::SettingsTracker;
-use self::takeover::Takeover;
 pub(crate) use self::trace::answer_to;
 use self::undo::{Direction, Undo};
 use crate::engine::protocol::{
-    ChangeReport, ClusterSpec, Command, CommandError, Flight, Inspect, PollRequest, Refusal,
-    Revisions, Snapshot, Trace, UndoAction,
+    ClusterSpec, Command, CommandError, Inspect, PollRequest, Refusal, Revisions, Snapshot,
 };
 use crate::world::cluster::{Cluster, Node, NodeEvent};
 
@@ -103,37 +107,20 @@ pub struct Engine {
     data_generation: u32,
     client_names: BTreeMap<String, ClientId>,
     contents: Contents,
-    /// The ring described by the spec, plus the coordinator.
-    ring: Arc<Ring>,
-    bins: Bins,
-    primaries: Primaries,
-    /// The ring and its primary loads before the last membership change.
-    before: Option<(Arc<Ring>, Primaries)>,
-    /// Nodes that the last membership change removed.
-    departed: Vec<NodeSpec>,
+    rings: Rings,
     cluster: Cluster,
     /// Reusable buffer for the cluster's events.
     event_buffer: Vec<NodeEvent>,
     faults: Faults,
     settings_tracker: SettingsTracker,
-    change: Option<ChangeReport>,
-    /// Number of layout changes begun. One that takes over a blocked change does not count.
-    changes_begun: u32,
-    /// The blocked changes that `change` took over, and whose cost it includes.
-    merged: Vec<UndoAction>,
-    progress: Option<Progress>,
-    takeover: Option<Takeover>,
-    modulo: Option<ModuloCounter>,
-    waiting: VecDeque<Command>,
-    requests: u64,
-    /// Unanswered requests by number, each with the write it makes, if any.
-    pending_requests: SortedMap<u64, Option<(Key, Option<Value>)>>,
-    trace: Option<Trace>,
+    active_change: ActiveChange,
+    last_change: LastChange,
+    queue: ChangeQueue,
+    requests: RequestLog,
     inspect: Inspect,
     undo: Undo<Checkpoint>,
     revisions: Revisions,
-    flights: SortedMap<(NodeId, NodeId), Flight>,
-    refusals: Vec<Refusal>,
+    output: Output,
 }
 
 impl Engine {
@@ -154,30 +141,20 @@ impl Engine {
         let origin = rebuild::initial_state(&spec, &ring, &contents, contents.to_records());
         let cluster = Cluster::running(origin, Instant::ZERO, spec.seed);
         Ok(Self {
-            primaries: Primaries::count(&ring, &contents),
-            bins: Bins::new(&ring),
+            rings: Rings::new(Arc::new(ring), &contents),
             spec,
             rebuilds: 0,
             data_generation: 0,
             client_names: requests::user_names(),
             contents,
-            ring: Arc::new(ring),
-            before: None,
-            departed: Vec::new(),
             settings_tracker: SettingsTracker::new(&cluster),
             cluster,
             event_buffer: Vec::new(),
             faults: Faults::default(),
-            change: None,
-            changes_begun: 0,
-            merged: Vec::new(),
-            progress: None,
-            takeover: None,
-            modulo: None,
-            waiting: VecDeque::new(),
-            requests: 0,
-            pending_requests: SortedMap::new(),
-            trace: None,
+            active_change: ActiveChange::default(),
+            last_change: LastChange::default(),
+            queue: ChangeQueue::default(),
+            requests: RequestLog::default(),
             inspect: Inspect::Nothing,
             undo: Undo::default(),
             revisions: Revisions {
@@ -189,8 +166,7 @@ impl Engine {
                 trace: 1,
                 inspection: 1,
             },
-            flights: SortedMap::new(),
-            refusals: Vec::new(),
+            output: Output::default(),
         })
     }
 
@@ -213,7 +189,7 @@ impl Engine {
     /// [`take_refusals`](Self::take_refusals).
     pub fn handle(&mut self, command: Command) {
         if let Err(refusal) = self.execute(command) {
-            self.refusals.push(refusal);
+            self.output.add_refusal(refusal);
         }
     }
 
@@ -243,7 +219,7 @@ impl Engine {
     /// Returns whether all layout changes and client requests have completed.
     #[must_use]
     pub fn is_settled(&self) -> bool {
-        self.progress.is_none() && self.waiting.is_empty() && self.pending_requests.is_empty()
+        !self.is_changing() && self.queue.is_empty() && !self.has_pending_requests()
     }
 
     fn try_handle(&mut self, command: Command) -> Result<(), CommandError> {
@@ -287,20 +263,13 @@ impl Engine {
     }
 
     fn has_stalled_since(&self, began: Instant) -> bool {
-        let progress = self.progress.as_ref();
+        let progress = self.active_change.progress();
         progress.is_some_and(|progress| progress.has_stalled_since(began, self.cluster.now()))
     }
 
     fn count_modulo(&mut self, rows: u32) {
-        let Some(modulo) = &mut self.modulo else {
-            return;
-        };
-        if let Some(moved) = modulo.count(&self.contents, rows) {
-            self.modulo = None;
+        if self.last_change.count_modulo(&self.contents, rows) {
             self.revisions.change += 1;
-            if let Some(change) = &mut self.change {
-                change.modulo = Some(moved);
-            }
         }
     }
 

@@ -2,17 +2,16 @@
 
 use std::sync::Arc;
 
-use ringlab_core::ring::{NodeId, Ring};
+use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::quorum::QuorumConfig;
 use ringlab_core::store::protocol::layout::MembershipChange;
 
 use super::membership::{self, Plan};
 use super::modulo::ModuloCounter;
-use super::primaries::Primaries;
-use super::progress::Progress;
 use super::report::{Moved, ReplicatedRing, Side, report};
+use super::rings::CountedRing;
 use super::{COORDINATOR, Engine};
-use crate::engine::protocol::{Command, CommandError, PossibleDataLoss, UndoAction, WAITING_MAX};
+use crate::engine::protocol::{Command, CommandError, PossibleDataLoss, UndoAction};
 
 impl Engine {
     /// Begins the change that `command` asks for, or queues it behind the one in progress.
@@ -30,10 +29,10 @@ impl Engine {
             if !lost.is_empty() {
                 // The change in progress may be waiting for these very nodes, so a command that
                 // queued behind it would never run.
-                self.take_over_without(&lost);
+                self.active_change.take_over_without(&lost, &self.spec);
             } else if plan.is_some() || self.has_queue() {
                 // The cluster makes one change at a time.
-                return self.enqueue(command);
+                return self.queue.push(command);
             }
         }
         if let Some(mut plan) = plan {
@@ -50,14 +49,6 @@ impl Engine {
         // These do nothing unless there is a takeover.
         self.report_takeover();
         self.drive_takeover();
-        Ok(())
-    }
-
-    fn enqueue(&mut self, command: Command) -> Result<(), CommandError> {
-        if self.waiting.len() == WAITING_MAX {
-            return Err(CommandError::TooManyWaiting);
-        }
-        self.waiting.push_back(command);
         Ok(())
     }
 
@@ -96,14 +87,14 @@ impl Engine {
     /// Returns whether a new change would queue behind other waiting changes. If so, a command that
     /// is a no-op now may have an effect by the time it runs.
     pub(super) fn has_queue(&self) -> bool {
-        self.is_changing() && !self.waiting.is_empty()
+        self.is_changing() && !self.queue.is_empty()
     }
 
     /// Starts the next queued change unless one is in progress.
     pub(super) fn begin_next(&mut self) {
         // A command that is refused, or has become a no-op, starts nothing.
         while !self.is_changing() {
-            let Some(command) = self.waiting.pop_front() else {
+            let Some(command) = self.queue.pop() else {
                 return;
             };
             // Validate the command again: the cluster may have changed since it was queued.
@@ -114,14 +105,8 @@ impl Engine {
     /// Makes a plan the new spec, and submits it unless a takeover has to end first.
     fn begin(&mut self, plan: Plan) {
         self.undo.record(plan.action.clone(), self.checkpoint());
-        if self.takeover.is_some() {
-            // The plan and the blocked change become one change, with one report.
-            let blocked = self.change.take();
-            self.merged.extend(blocked.map(|report| report.deed));
-        } else {
-            self.merged.clear();
-            self.changes_begun += 1;
-        }
+        let is_takeover = self.active_change.takeover().is_some();
+        self.last_change.begin(is_takeover);
         let old_spec = std::mem::replace(&mut self.spec, Arc::new(plan.next));
         let old_quorum = old_spec.settings.quorum_config();
         let before = self.track(plan.action, &plan.change, old_quorum);
@@ -129,18 +114,17 @@ impl Engine {
         let changes_settings = !plan.values.is_empty();
         if changes_settings {
             // The coordinator derives the layout change from the new values. The ring stays, so
-            // `before` and `departed` still describe the last change of nodes.
-            self.progress = Some(Progress::begin(self.cluster.now()));
+            // the previous ring and the departed nodes remain those of the last change of nodes.
+            self.active_change.begin(self.cluster.now());
             self.cluster.request_settings(COORDINATOR, &plan.values);
         } else {
-            self.before = Some(before);
+            self.rings.set_previous(before);
             let departed = membership::departed_nodes(&old_spec.nodes, &self.spec.nodes);
-            if self.takeover.is_some() {
+            self.last_change.record_departures(departed, is_takeover);
+            if is_takeover {
                 // The takeover submits the combined change once the blocked one has ended.
-                self.departed.extend(departed);
                 self.start_joining_nodes(&plan.change);
             } else {
-                self.departed = departed;
                 self.submit_change(plan.change);
             }
         }
@@ -149,7 +133,7 @@ impl Engine {
     }
 
     pub(super) fn submit_change(&mut self, change: MembershipChange) {
-        self.progress = Some(Progress::begin(self.cluster.now()));
+        self.active_change.begin(self.cluster.now());
         self.start_joining_nodes(&change);
         self.cluster.admin(COORDINATOR, change);
     }
@@ -174,15 +158,16 @@ impl Engine {
         action: UndoAction,
         change: &MembershipChange,
         quorum: QuorumConfig,
-    ) -> (Arc<Ring>, Primaries) {
-        let ring = change.applied_to(&self.ring);
+    ) -> CountedRing {
+        let old_ring = self.rings.current().clone();
+        let ring = change.applied_to(&old_ring).map(Arc::new);
         #[cfg(debug_assertions)]
         assert!(ring.is_ok(), "the plan was validated against this ring");
         let Ok(ring) = ring else {
-            return (self.ring.clone(), self.primaries.clone());
+            return (old_ring, self.rings.primaries().clone());
         };
         let old_placement = ReplicatedRing {
-            ring: &self.ring,
+            ring: &old_ring,
             quorum,
         };
         let new_placement = ReplicatedRing {
@@ -192,24 +177,23 @@ impl Engine {
         let can_send = |node| !change.lost.contains(&node);
         let moved = Moved::between(old_placement, new_placement, can_send);
         let primary_moves = moved.movement.primaries();
-        let primaries = self.primaries.after(primary_moves, &ring, &self.contents);
+        let (_, old_primaries) = self
+            .rings
+            .advance(ring.clone(), primary_moves, &self.contents);
         let before = Side {
-            ring: &self.ring,
-            primaries: &self.primaries,
+            ring: &old_ring,
+            primaries: &old_primaries,
         };
         let after = Side {
             ring: &ring,
-            primaries: &primaries,
+            primaries: self.rings.primaries(),
         };
         let began = self.cluster.now();
         let mut report = report(action, began, before, after, &moved, &self.contents);
         // Only losing nodes can lose data. The leader reports the amount later, if there is any.
         report.bereft = (!change.lost.is_empty()).then(PossibleDataLoss::default);
-        self.change = Some(report);
-        self.modulo = Some(ModuloCounter::between(&self.ring, &ring));
-        self.bins = self.bins.after(primary_moves, &ring);
-        let old_ring = std::mem::replace(&mut self.ring, Arc::new(ring));
-        let old_primaries = std::mem::replace(&mut self.primaries, primaries);
+        self.last_change
+            .set_report(report, ModuloCounter::between(&old_ring, &ring));
         (old_ring, old_primaries)
     }
 }

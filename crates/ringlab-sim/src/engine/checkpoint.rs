@@ -67,7 +67,7 @@ impl Engine {
             current = self.restore(target)?;
             self.reapply_faults();
             // Starting a queued change would record a new action and clear the redo stack.
-            self.waiting.clear();
+            self.queue.clear();
         }
         self.undo.step(direction, current);
         Ok(())

@@ -10,6 +10,7 @@ use ringlab_core::store::health::Health;
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::version::Siblings;
 
+use super::output::Output;
 use super::{COORDINATOR_NAME, Engine, inspect, modulo};
 use crate::engine::protocol::{Command, Condition, Inspect, KeyLoad, Revisions, UndoAction};
 use crate::world::cluster::{Cluster, Node};
@@ -36,17 +37,17 @@ impl Engine {
 
     /// Returns whether a membership change is in progress.
     pub(crate) const fn is_changing(&self) -> bool {
-        self.progress.is_some()
+        self.active_change.progress().is_some()
     }
 
     /// Returns the number of layout changes so far, including the one in progress.
     pub(crate) const fn changes_begun(&self) -> u32 {
-        self.changes_begun
+        self.last_change.number()
     }
 
     /// Returns whether a user's request is unanswered.
     pub(crate) fn has_pending_requests(&self) -> bool {
-        !self.pending_requests.is_empty()
+        self.requests.pending() > 0
     }
 
     /// Returns the token that is inspected, if one is.
@@ -74,28 +75,34 @@ impl Engine {
 
     /// Returns the ring before the last membership change, if any, and the ring after it.
     pub(crate) fn rings(&self) -> (Option<&Ring>, &Ring) {
-        (self.before.as_ref().map(|(ring, _)| &**ring), &self.ring)
+        (
+            self.rings.previous().map(|(ring, _)| &**ring),
+            self.rings.current(),
+        )
     }
 
     /// Iterates over the changes that wait for the one in progress.
     pub(crate) fn queued(&self) -> impl Iterator<Item = &Command> {
-        self.waiting.iter()
+        self.queue.iter()
     }
 
     /// Returns the blocked changes that the last one includes.
     pub(crate) fn merged(&self) -> &[UndoAction] {
-        &self.merged
+        self.last_change.merged()
     }
 
     /// Returns the most primaries of any node, relative to its fair share.
     pub(crate) fn peak(&self) -> f64 {
-        self.primaries.keys(&self.ring).max_over_mean
+        self.rings
+            .primaries()
+            .keys(self.rings.current())
+            .max_over_mean
     }
 
     /// Returns each node's fraction of the keys as primary, in id order.
     pub(crate) fn shares(&self) -> Vec<(NodeId, f64)> {
         let total = self.contents.total().keys.max(1) as f64;
-        let share = |id| self.primaries.load_of(id).keys as f64 / total;
+        let share = |id| self.rings.primaries().load_of(id).keys as f64 / total;
         self.spec
             .nodes
             .iter()
@@ -110,7 +117,7 @@ impl Engine {
 
     /// Returns a node's name, or its number if it is long gone. O(nodes).
     pub(crate) fn name_of(&self, id: NodeId) -> String {
-        let mut known = self.spec.nodes.iter().chain(&self.departed);
+        let mut known = self.spec.nodes.iter().chain(self.last_change.departed());
         match known.find(|node| node.id == id) {
             Some(node) => node.name.to_string(),
             None if id == super::COORDINATOR => COORDINATOR_NAME.to_owned(),
@@ -180,7 +187,7 @@ impl Engine {
     /// Continues counting what `hash mod n` would have moved, and returns whether that is done.
     pub(crate) fn continue_report(&mut self) -> bool {
         self.count_modulo(modulo::ROWS_PER_CALL);
-        self.modulo.is_none()
+        !self.last_change.is_counting_modulo()
     }
 
     /// Includes the node table in the next snapshot, because repairs change it without an event.
@@ -190,8 +197,7 @@ impl Engine {
 
     /// Drops the refusals and transfer batches that the next snapshot would report.
     pub(crate) fn discard_output(&mut self) {
-        self.flights.clear();
-        self.refusals.clear();
+        self.output = Output::default();
     }
 
     /// Takes the place of `previous` for a reader of snapshots: the selection is kept, and every
@@ -204,7 +210,7 @@ impl Engine {
         let Revisions {
             ring, situation, ..
         } = previous.revisions;
-        if Arc::ptr_eq(&self.ring, &previous.ring) {
+        if Arc::ptr_eq(self.rings.current(), previous.rings.current()) {
             self.revisions.ring = ring;
         }
         if Arc::ptr_eq(&self.spec, &previous.spec)

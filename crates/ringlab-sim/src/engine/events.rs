@@ -5,9 +5,9 @@ use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::{Event, Outcome};
 
+use super::Engine;
 use super::checkpoint::{Checkpoint, Data};
 use super::contents::Written;
-use super::{Engine, trace};
 use crate::engine::protocol::{Flight, PossibleDataLoss, UndoAction};
 use crate::world::cluster::{CompletedRequest, NodeEvent};
 
@@ -25,15 +25,13 @@ impl Engine {
             self.handle_reply(reply);
         }
         // A rejected change must not block the queue. Undo restores the previous spec.
-        self.progress.take_if(|progress| progress.is_refused());
+        self.active_change.end_if_refused();
         self.drive_takeover();
         self.begin_next();
     }
 
     fn handle_event(&mut self, observed: &NodeEvent) {
-        if let Some(trace) = &mut self.trace
-            && trace::record_event(trace, observed)
-        {
+        if self.requests.record_event(observed) {
             self.revisions.trace += 1;
         }
         match &observed.event {
@@ -69,28 +67,24 @@ impl Engine {
             }
             _ => {}
         }
-        let Some(progress) = &mut self.progress else {
+        if !self.is_changing() {
             return;
-        };
-        progress.handle_event(observed);
+        }
+        let has_ended = self.active_change.handle_event(observed);
         match &observed.event {
             Event::BatchConfirmed { to, load, at } => {
-                let flight = self.flights.entry((observed.node, *to)).or_insert(Flight {
+                self.output.add_batch(Flight {
                     from: observed.node,
                     to: *to,
-                    load: Load::default(),
+                    load: *load,
                     at: *at,
                 });
-                flight.load += *load;
                 self.revisions.nodes += 1;
             }
             Event::State(_) | Event::Released { .. } => self.revisions.nodes += 1,
-            Event::ChangeEnded { version } if progress.targets_version(*version) => {
-                self.progress = None;
+            Event::ChangeEnded { .. } if has_ended => {
                 self.check_for_loss(&[]);
-                if let Some(change) = &mut self.change {
-                    change.ended = Some(observed.at);
-                }
+                self.last_change.record_end(observed.at);
                 self.revisions.change += 1;
                 self.revisions.nodes += 1;
             }
@@ -102,21 +96,18 @@ impl Engine {
     /// lost.
     fn record_possible_loss(&mut self, all_owners_lost: u64, quorum_lost: u64) {
         let fraction = |millionths: u64| millionths as f64 / 1e6;
-        if let Some(change) = &mut self.change {
-            change.bereft = Some(PossibleDataLoss {
-                of_all: fraction(all_owners_lost),
-                of_a_quorum: fraction(quorum_lost),
-            });
+        let loss = PossibleDataLoss {
+            of_all: fraction(all_owners_lost),
+            of_a_quorum: fraction(quorum_lost),
+        };
+        if self.last_change.record_possible_loss(loss) {
             self.revisions.change += 1;
         }
     }
 
     fn handle_reply(&mut self, reply: CompletedRequest) {
-        let write = self.pending_requests.remove(&reply.number).flatten();
-        if let Some(trace) = &mut self.trace
-            && trace.id == reply.number
-        {
-            trace::record_answer(trace, reply.at, reply.outcome.as_ref());
+        let (write, is_traced) = self.requests.finish(&reply);
+        if is_traced {
             self.revisions.trace += 1;
         }
         let (Some((key, value)), Some(Outcome::Stored(answer))) = (write, &reply.outcome) else {
@@ -154,12 +145,7 @@ impl Engine {
 
     /// Updates the primaries' loads, now that `key` counts as `new` instead of `old`.
     pub(super) fn count_write(&mut self, key: &Key, old: Load, new: Load) {
-        self.primaries
-            .count_write(&self.ring, key.token(), old, new);
-        // Count a new key on the previous ring too, so that it does not appear to have moved.
-        if let Some((ring, before)) = &mut self.before {
-            before.count_write(ring, key.token(), old, new);
-        }
+        self.rings.count_write(key.token(), old, new);
         self.revisions.nodes += 1;
         self.revisions.situation += 1;
         self.revisions.inspection += 1;

@@ -182,7 +182,7 @@ impl Engine {
             let id = node.id();
             let is_healthy = self.condition(id) == Condition::Well;
             // A node that shares no range with another never runs anti-entropy.
-            let is_replicated = is_replicated && self.ring.virtual_nodes_of(id) > 0;
+            let is_replicated = is_replicated && self.rings.current().virtual_nodes_of(id) > 0;
             let may_differ = anti_entropy_enabled && is_replicated && self.faults.may_differ(id);
             let is_busy = node.hints() > 0 || node.is_verifying();
             !is_healthy || may_differ || is_busy || self.detected_health(id) != Health::Up
@@ -301,9 +301,9 @@ impl Engine {
         self.faults.returned.insert(node);
         if self.cluster.node(node).is_some_and(is_complete) {
             self.faults.wiped.remove(&node);
-        } else if self.faults.is_wiped(node) && self.progress.is_some() {
+        } else if self.faults.is_wiped(node) && self.is_changing() {
             // The node has forgotten its part in the change, and can refill only after it.
-            self.take_over_without(&[node]);
+            self.active_change.take_over_without(&[node], &self.spec);
             self.drive_takeover();
         }
         Ok(())

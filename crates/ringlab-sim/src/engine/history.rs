@@ -49,8 +49,8 @@ impl History {
             entries: Vec::new(),
             specs: Vec::new(),
             key_sets: Vec::new(),
-            ring: engine.ring.clone(),
-            changes_begun: engine.changes_begun,
+            ring: engine.rings.current().clone(),
+            changes_begun: engine.last_change.number(),
             next_id: 0,
             recovering: Vec::new(),
         };
@@ -81,12 +81,12 @@ impl History {
     }
 
     pub(crate) fn record_change(&mut self, before: &Before, engine: &Engine) {
-        let is_new = !Arc::ptr_eq(&self.ring, &engine.ring);
-        let Some(report) = engine.change.as_ref().filter(|_| is_new) else {
+        let is_new = !Arc::ptr_eq(&self.ring, engine.rings.current());
+        let Some(report) = engine.last_change.report().filter(|_| is_new) else {
             return;
         };
-        let is_takeover = self.changes_begun == engine.changes_begun;
-        self.changes_begun = engine.changes_begun;
+        let is_takeover = self.changes_begun == engine.last_change.number();
+        self.changes_begun = engine.last_change.number();
         let blocked = self.last_change().filter(|_| is_takeover);
         let replaced = blocked.map(|index| self.entries[index].clone());
         let mut actions = match blocked.map(|index| self.retract(index)) {
@@ -180,8 +180,8 @@ impl History {
                 engine,
             );
         }
-        self.ring = engine.ring.clone();
-        self.changes_begun = engine.changes_begun;
+        self.ring = engine.rings.current().clone();
+        self.changes_begun = engine.last_change.number();
     }
 
     /// Records a fault or a recovery, if it changed which members can be reached or have their data.
@@ -214,7 +214,8 @@ impl History {
 
     fn members(&self, engine: &Engine) -> Vec<Member> {
         let previous = self.entries.last().map_or(&[][..], |entry| &entry.members);
-        let copies = (engine.spec.settings.replication().n).min(engine.ring.storage_nodes() as u32);
+        let copies = (engine.spec.settings.replication().n)
+            .min(engine.rings.current().storage_nodes() as u32);
         let mut members = members::of(&engine.spec.nodes, copies, previous);
         for member in &mut members {
             member.is_unreachable = !engine.is_reachable(member.id);
@@ -262,7 +263,7 @@ impl History {
         let dead =
             Vec::from_iter(old_ids.filter(|&id| engine.is_dead(id) && !engine.is_in_spec(id)));
         let change = Change {
-            rings: [&self.ring, &engine.ring],
+            rings: [&self.ring, engine.rings.current()],
             replication: [old_spec, &engine.spec].map(|spec| spec.settings.replication()),
             members: [old_members, &members],
             dead: &dead,
@@ -277,7 +278,7 @@ impl History {
         let old_contents = before.contents.as_ref().unwrap_or(&engine.contents);
         let settings = &engine.spec.settings;
         let placement = Placement {
-            ring: engine.ring.clone(),
+            ring: engine.rings.current().clone(),
             sizes: settings.quorum_config(),
         };
         let quorum = placement.effective_quorum();
@@ -303,7 +304,7 @@ impl History {
         }
         self.specs.push(engine.spec.clone());
         self.key_sets.push(Arc::new(KeySet::of(&engine.contents)));
-        self.ring = engine.ring.clone();
+        self.ring = engine.rings.current().clone();
         self.next_id += 1;
         Arc::make_mut(self.entries.push_mut(Arc::new(entry)))
     }
@@ -348,7 +349,7 @@ impl History {
 fn has_same_keys(entry: &HistoryEntry, engine: &Engine) -> bool {
     let mut counts = entry.members.iter().zip(&entry.ring.after);
     entry.members.len() == engine.spec.nodes.len()
-        && counts.all(|(member, &keys)| engine.primaries.load_of(member.id).keys == keys)
+        && counts.all(|(member, &keys)| engine.rings.primaries().load_of(member.id).keys == keys)
 }
 
 fn names(engine: &Engine) -> Vec<Vec<u8>> {

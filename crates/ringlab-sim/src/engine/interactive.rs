@@ -23,7 +23,7 @@ impl Engine {
             let nodes = self.nodes();
             nodes.filter(|node| self.condition(node.id) == Condition::Wiped)
         };
-        let is_changing = self.progress.is_some();
+        let is_changing = self.is_changing();
         let may_rebuild = matches!(
             command,
             Command::VirtualNodes(_) | Command::Undo | Command::Redo
@@ -43,7 +43,7 @@ impl Engine {
         }
         // Undoing the change itself is a way to cancel it, unless it includes an earlier one.
         let keeps_change = matches!(command, Command::VirtualNodes(_))
-            || !self.merged.is_empty()
+            || !self.last_change.merged().is_empty()
             || trial.spec.nodes == self.spec.nodes
                 && trial.spec.settings.quorum_config() == self.spec.settings.quorum_config();
         if is_changing && keeps_change {
@@ -57,7 +57,7 @@ impl Engine {
 
     /// Names new nodes like the existing ones, if those are all one prefix and a number.
     pub(crate) fn continue_names(&self, nodes: &mut [NewNode]) {
-        let queued = self.waiting.iter().flat_map(|command| match command {
+        let queued = self.queue.iter().flat_map(|command| match command {
             Command::Add(nodes) => nodes.as_slice(),
             _ => &[],
         });

@@ -286,10 +286,7 @@ impl Engine {
     }
 
     fn recount(&mut self) {
-        self.primaries.count_written(&self.ring, &self.contents);
-        if let Some((ring, before)) = &mut self.before {
-            before.count_written(ring, &self.contents);
-        }
+        self.rings.count_written(&self.contents);
         self.bump_all_revisions();
     }
 }

@@ -6,13 +6,13 @@ use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::{NodeSpec, Ring, RingError, Weight, Zone};
 use ringlab_core::store::model::settings::Setting;
 
+use super::active_change::ActiveChange;
 use super::checkpoint::{Checkpoint, Data};
 use super::contents::Contents;
 use super::faults::Faults;
-use super::picture::Bins;
-use super::primaries::Primaries;
 use super::records::Records;
 use super::requests::new_client;
+use super::rings::Rings;
 use super::settings::SettingsTracker;
 use super::{COORDINATOR, COORDINATOR_NAME, Engine};
 use crate::engine::protocol::{ClusterSpec, CommandError, KeySource, Refusal, Subject, UndoAction};
@@ -29,7 +29,7 @@ impl Engine {
         };
         let data = Data::of(Contents::new(keyspace, &[]));
         if let Err(reason) = self.rebuild(UndoAction::Load, spec, data) {
-            return self.refusals.push(Refusal {
+            return self.output.add_refusal(Refusal {
                 subject: Subject::Situation,
                 reason,
             });
@@ -106,18 +106,14 @@ impl Engine {
         let ring = build_ring(&spec).map_err(CommandError::Ring)?;
         let data = self.replace_cluster(&spec, &ring, data);
         self.settings_tracker = SettingsTracker::new(&self.cluster);
-        self.primaries = Primaries::count(&ring, &self.contents);
-        self.bins = Bins::new(&ring);
-        self.ring = Arc::new(ring);
+        self.rings = Rings::new(Arc::new(ring), &self.contents);
         if spec.nodes != self.spec.nodes {
-            self.waiting.clear();
+            self.queue.clear();
         }
-        (self.before, self.change, self.progress, self.trace) = (None, None, None, None);
-        (self.modulo, self.takeover) = (None, None);
-        self.departed.clear();
-        self.merged.clear();
-        self.pending_requests.clear();
-        self.flights.clear();
+        self.active_change = ActiveChange::default();
+        self.last_change.clear();
+        self.requests.clear();
+        self.output.discard_flights();
         self.bump_all_revisions();
         let spec = std::mem::replace(&mut self.spec, spec);
         Ok(Checkpoint { spec, data })

@@ -7,7 +7,7 @@ use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::version::ClusterId;
 
 use super::{COORDINATOR, Engine};
-use crate::engine::protocol::{CommandError, Request, Trace, User};
+use crate::engine::protocol::{CommandError, Request, User};
 use crate::spec::WRITES_MAX;
 use crate::world::session::Session;
 
@@ -82,33 +82,25 @@ impl Engine {
             limit: ringlab_core::store::model::pair::VALUE_BYTES_MAX as u64,
         })?;
         let write = (!matches!(request, Request::Get { .. })).then(|| (key.clone(), value.clone()));
-        let has_capacity = self.contents.writes_len() + self.pending_requests.len() < WRITES_MAX;
+        let has_capacity = self.contents.writes_len() + self.requests.pending() < WRITES_MAX;
         if write.is_some() && !has_capacity && !self.contents.is_written(key.bytes()) {
             return Err(CommandError::TooManyWrites);
         }
-        self.requests += 1;
-        self.pending_requests.insert(self.requests, write);
-        self.trace = Some(Trace {
-            id: self.requests,
-            user: if client == User::Ben.into() {
-                User::Ben
-            } else {
-                User::Ada
-            },
-            token: key.token(),
-            coordinator: COORDINATOR,
-            steps: Vec::new(),
-            answer: None,
-            fallbacks: Vec::new(),
-            request: request.clone(),
-        });
+        let user = if client == User::Ben.into() {
+            User::Ben
+        } else {
+            User::Ada
+        };
+        let number = self
+            .requests
+            .begin(user, request.clone(), key.token(), write);
         self.revisions.trace += 1;
         let client_request = match (request, value) {
             (Request::Put { .. }, Some(value)) => store::Request::put(key, value),
             (Request::Delete { .. }, _) => store::Request::delete(key),
             _ => store::Request::get(key),
         };
-        self.cluster.submit(client.0, self.requests, client_request);
+        self.cluster.submit(client.0, number, client_request);
         Ok(())
     }
 }

@@ -23,14 +23,14 @@ impl Engine {
     pub(crate) fn has_switched_reads(&self) -> bool {
         let serving = self.layout().placement();
         serving.sizes == self.spec.settings.quorum_config()
-            && serving.ring.nodes().eq(self.ring.nodes())
+            && serving.ring.nodes().eq(self.rings.current().nodes())
     }
 
     /// Returns the replicas of `token` before the last change, if that was a change of nodes.
     pub(crate) fn previous_replicas(&self, token: Token) -> Option<PreferenceList> {
-        let (ring, _) = self.before.as_ref()?;
+        let (ring, _) = self.rings.previous()?;
         let is_of_settings = matches!(
-            self.change.as_ref()?.deed,
+            self.last_change.report()?.deed,
             UndoAction::Set(..) | UndoAction::Configure
         );
         (!is_of_settings).then(|| ring.preference_list(token, self.spec.settings.replication()))
@@ -39,6 +39,9 @@ impl Engine {
     /// Returns the replicas of `token` once the change in progress completes.
     pub(crate) fn planned_replicas(&self, token: Token) -> Vec<NodeId> {
         let replication = self.spec.settings.replication();
-        self.ring.preference_list(token, replication).to_vec()
+        self.rings
+            .current()
+            .preference_list(token, replication)
+            .to_vec()
     }
 }

@@ -23,11 +23,11 @@ impl Engine {
     }
 
     pub(crate) const fn last_change(&self) -> Option<&ChangeReport> {
-        self.change.as_ref()
+        self.last_change.report()
     }
 
     pub(crate) fn transfer(&self) -> Option<TransferProgress> {
-        let progress = self.progress.as_ref()?;
+        let progress = self.active_change.progress()?;
         Some(progress.report(self.cluster.now(), self.blocking_nodes()))
     }
 
@@ -47,17 +47,28 @@ impl Engine {
                 .map(|()| Arc::new(self.full_spec())),
             nodes: newer(current.nodes != seen.nodes).map(|()| self.table()),
             settings: newer(current.settings != seen.settings).map(|()| self.current_settings()),
-            ring: newer(current.ring != seen.ring)
-                .map(|()| picture(&self.ring, &self.bins, self.contents.keyspace())),
-            change: newer(current.change != seen.change).and_then(|()| self.change.clone()),
-            trace: newer(current.trace != seen.trace).and_then(|()| self.trace.clone()),
-            inspection: newer(current.inspection != seen.inspection)
-                .map(|()| inspect::inspect(&self.inspect, &self.ring, replication, &self.contents)),
+            ring: newer(current.ring != seen.ring).map(|()| {
+                picture(
+                    self.rings.current(),
+                    self.rings.bins(),
+                    self.contents.keyspace(),
+                )
+            }),
+            change: newer(current.change != seen.change).and_then(|()| self.last_change().cloned()),
+            trace: newer(current.trace != seen.trace).and_then(|()| self.trace().cloned()),
+            inspection: newer(current.inspection != seen.inspection).map(|()| {
+                inspect::inspect(
+                    &self.inspect,
+                    self.rings.current(),
+                    replication,
+                    &self.contents,
+                )
+            }),
             transfer: self.transfer(),
-            waiting: self.waiting.len() as u32,
+            waiting: self.queue.len() as u32,
             is_uneasy: self.is_recovering(),
-            flights: std::mem::take(&mut self.flights).into_values().collect(),
-            refusals: std::mem::take(&mut self.refusals),
+            flights: self.output.take_flights(),
+            refusals: self.output.take_refusals(),
             undo: self.undo.undoable().cloned(),
             redo: self.undo.redoable().cloned(),
         }

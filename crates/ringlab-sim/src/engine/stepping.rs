@@ -17,7 +17,7 @@ impl Engine {
     /// Returns the nodes in the spec, followed by removed nodes that are still leaving.
     pub fn nodes(&self) -> impl Iterator<Item = &NodeSpec> {
         let is_present = |node: &&NodeSpec| self.cluster.node(node.id).is_some();
-        let leaving = self.departed.iter().filter(is_present);
+        let leaving = self.last_change.departed().iter().filter(is_present);
         self.spec.nodes.iter().chain(leaving)
     }
 
@@ -55,12 +55,12 @@ impl Engine {
     /// Returns the trace of the latest request.
     #[must_use]
     pub const fn trace(&self) -> Option<&Trace> {
-        self.trace.as_ref()
+        self.requests.trace()
     }
 
     /// Takes the refusals recorded since the last snapshot or call to this method.
     pub fn take_refusals(&mut self) -> Vec<Refusal> {
-        std::mem::take(&mut self.refusals)
+        self.output.take_refusals()
     }
 
     /// Processes the next event and returns `true`. If none is due by `until`, advances the clock
@@ -72,7 +72,7 @@ impl Engine {
     /// Runs until the latest request is answered. Clients time out, so an answer always arrives.
     pub fn run_until_answered(&mut self) {
         let is_answered = |engine: &Self| {
-            let trace = engine.trace.as_ref();
+            let trace = engine.requests.trace();
             trace.is_none_or(|trace| trace.answer.is_some())
         };
         self.run(Instant(u64::MAX), EVENTS_TO_SETTLE_MAX, is_answered);

@@ -18,14 +18,18 @@ pub(super) fn table(engine: &Engine) -> NodeTable {
         .nodes
         .iter()
         .map(|node| row(engine, node, total_weight));
-    let departed = engine.departed.iter().map(|node| row(engine, node, 0));
+    let departed = engine
+        .last_change
+        .departed()
+        .iter()
+        .map(|node| row(engine, node, 0));
     let mut rows: Vec<_> = staying.chain(departed).collect();
     sorted::sort_by_key(&mut rows, |row| row.id);
     NodeTable {
         rows,
         total: engine.contents.total(),
-        keys: engine.primaries.keys(&engine.ring),
-        requests: engine.primaries.requests(&engine.ring),
+        keys: engine.rings.primaries().keys(engine.rings.current()),
+        requests: engine.rings.primaries().requests(engine.rings.current()),
         effective: engine.effective_quorum(),
     }
 }
@@ -46,13 +50,13 @@ fn row(engine: &Engine, node: &NodeSpec, total_weight: u64) -> NodeRow {
         state: in_cluster.map_or(NodeState::Removed, |node| node.state()),
         weight: node.weight,
         zone: node.zone.clone(),
-        virtual_nodes: engine.ring.virtual_nodes_of(node.id),
-        share: engine.primaries.share_of(node.id),
+        virtual_nodes: engine.rings.current().virtual_nodes_of(node.id),
+        share: engine.rings.primaries().share_of(node.id),
         fair,
-        primary: engine.primaries.load_of(node.id),
+        primary: engine.rings.primaries().load_of(node.id),
         before: engine
-            .before
-            .as_ref()
+            .rings
+            .previous()
             .and_then(|(_, before)| before.try_load_of(node.id)),
         condition,
         is_apart: engine.is_partitioned(node.id),

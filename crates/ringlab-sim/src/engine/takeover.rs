@@ -10,22 +10,10 @@ use ringlab_core::ring::{NodeId, NodeSpec};
 use ringlab_core::sorted;
 use ringlab_core::store::protocol::layout::{MembershipChange, Placement};
 
-use super::picture::Bins;
-use super::primaries::Primaries;
+use super::active_change::Takeover;
+use super::rings::Rings;
 use super::{COORDINATOR, Engine};
-use crate::engine::protocol::{ClusterSpec, Command};
-
-/// A takeover of the change in progress.
-#[derive(Clone, Debug)]
-pub(super) struct Takeover {
-    /// The nodes not to wait for.
-    excluded: Vec<NodeId>,
-    /// The nodes that the change adds. An abort uses up their ids.
-    joining: Vec<NodeId>,
-    is_submitted: bool,
-    /// What the change leads to.
-    target: Arc<ClusterSpec>,
-}
+use crate::engine::protocol::ClusterSpec;
 
 impl Engine {
     /// Returns the nodes that keep the change in progress from finishing, because they are down,
@@ -42,32 +30,11 @@ impl Engine {
         participants.copied().filter(blocks).collect()
     }
 
-    /// Ends the change in progress without waiting for `nodes`.
-    pub(super) fn take_over_without(&mut self, nodes: &[NodeId]) {
-        let takeover = self.takeover.get_or_insert_with(|| Takeover {
-            excluded: Vec::new(),
-            joining: Vec::new(),
-            is_submitted: false,
-            target: self.spec.clone(),
-        });
-        takeover.excluded.extend(nodes);
-        takeover.is_submitted = false;
-    }
-
     /// Submits the takeover once the change is announced, and continues once it has ended.
     pub(super) fn drive_takeover(&mut self) {
-        let Some(mut takeover) = self.takeover.take() else {
-            return;
-        };
-        if self.progress.is_none() {
-            return self.continue_after(&takeover);
+        if let Some(takeover) = self.active_change.advance_takeover(&mut self.cluster) {
+            self.continue_after(&takeover);
         }
-        if let Some(change) = self.layout().change().filter(|_| !takeover.is_submitted) {
-            takeover.joining = change.wanted.add.iter().map(|node| node.id).collect();
-            takeover.is_submitted = true;
-            self.cluster.take_over(COORDINATOR, &takeover.excluded);
-        }
-        self.takeover = Some(takeover);
     }
 
     fn continue_after(&mut self, takeover: &Takeover) {
@@ -82,15 +49,15 @@ impl Engine {
         let change = self.report_from(&settled, &takeover.target);
         if change != MembershipChange::default() {
             self.submit_change(change);
-        } else if let Some(report) = &mut self.change {
-            report.ended = Some(self.cluster.now());
+        } else {
+            self.last_change.record_end(self.cluster.now());
         }
     }
 
     /// Restates the report of a change that waits for a takeover. The ring that it was planned from
     /// may never serve.
     pub(super) fn report_takeover(&mut self) {
-        if let Some(target) = self.takeover.as_ref().map(|it| it.target.clone()) {
+        if let Some(target) = self.active_change.takeover().map(|it| it.target.clone()) {
             self.report_from(&self.layout().placement().clone(), &target);
         }
     }
@@ -99,7 +66,7 @@ impl Engine {
     /// the blocked change leads.
     fn report_from(&mut self, serving: &Placement, target: &ClusterSpec) -> MembershipChange {
         let change = self.change_from(serving);
-        let Some(deed) = self.change.as_ref().map(|report| report.deed.clone()) else {
+        let Some(deed) = self.last_change.report().map(|report| report.deed.clone()) else {
             return change;
         };
         let members = serving.ring.nodes().filter(|node| node.id != COORDINATOR);
@@ -111,13 +78,12 @@ impl Engine {
             return change;
         }
         if is_committed {
-            self.merged.clear();
+            self.last_change.exclude_merged();
         }
-        self.ring = serving.ring.clone();
-        self.primaries = Primaries::count(&self.ring, &self.contents);
-        self.bins = Bins::new(&self.ring);
+        self.rings = Rings::new(serving.ring.clone(), &self.contents);
         self.bump_all_revisions();
-        self.before = Some(self.track(deed, &change, serving.sizes));
+        let previous = self.track(deed, &change, serving.sizes);
+        self.rings.set_previous(previous);
         change
     }
 
@@ -155,14 +121,7 @@ impl Engine {
         for state in self.undo.states_mut() {
             renumber_in(&mut state.spec, &node, new);
         }
-        for id in self
-            .waiting
-            .iter_mut()
-            .flat_map(targets)
-            .filter(|id| **id == old)
-        {
-            *id = new;
-        }
+        self.queue.renumber(old, new);
     }
 }
 
@@ -175,14 +134,5 @@ fn renumber_in(spec: &mut Arc<ClusterSpec>, node: &NodeSpec, new: NodeId) {
         spec.nodes[index].id = new;
         sorted::sort_by_key(&mut spec.nodes, |node| node.id);
         spec.next_id = new.0 + 1;
-    }
-}
-
-/// Returns the nodes that a queued command refers to.
-fn targets(command: &mut Command) -> &mut [NodeId] {
-    match command {
-        Command::Remove(ids) | Command::Replace(ids) => ids,
-        Command::Reweight(id, _) | Command::Rezone(id, _) => std::slice::from_mut(id),
-        _ => &mut [],
     }
 }

@@ -5,10 +5,12 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab_core::keyspace::{KeyspaceBuilder, Load};
 use ringlab_core::ring::hash::{Token, token};
-use ringlab_core::ring::{RingError, Weight};
+use ringlab_core::ring::{NodeSpec, Ring, RingError, Weight};
+use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::ContextError;
 
+use super::picture::Bins;
 use super::*;
 use crate::engine::protocol::{
     Answer, Inspection, KeyLoad, KeySource, NewNode, NodeState, NodeTable, Owners, Phase, Request,
@@ -133,7 +135,11 @@ fn expected_counts(engine: &Engine) -> SortedMap<NodeId, u64> {
     let new = written.iter().map(|(key, _)| key.to_vec());
     let new = new.filter(|key| keyspace.find(key).is_none());
     for key in loaded.chain(new).filter(|key| !deleted(key)) {
-        for &node in &*engine.ring.preference_list(token(&key), replication) {
+        for &node in &*engine
+            .rings
+            .current()
+            .preference_list(token(&key), replication)
+        {
             *expected_counts.entry(node).or_default() += 1;
         }
     }
@@ -289,7 +295,9 @@ fn large_ring_is_drawn_in_bins() {
     for (bin, (owner, share)) in (0_u64..).zip(bins) {
         // Sample 256 points in the bin. The owner's count should be close to its reported share.
         let points = (0..256).map(|point| Token(bin * width + point * (width / 256) + width / 512));
-        let owners: Vec<_> = points.map(|point| engine.ring.primary(point)).collect();
+        let owners: Vec<_> = points
+            .map(|point| engine.rings.current().primary(point))
+            .collect();
         let owned = owners
             .iter()
             .filter(|primary| **primary == Some(owner))
@@ -313,14 +321,18 @@ fn incremental_bins_match_full_recount() {
         Command::Remove(vec![NodeId(1), NodeId(9)]),
     ];
     for change in changes {
-        let before = engine.bins.clone();
+        let before = engine.rings.bins().clone();
         run(&mut engine, [change.clone()]);
-        assert_ne!(engine.bins, before, "{change:?}");
-        assert_eq!(engine.bins, Bins::new(&engine.ring), "{change:?}");
+        assert_ne!(*engine.rings.bins(), before, "{change:?}");
+        assert_eq!(
+            *engine.rings.bins(),
+            Bins::new(engine.rings.current()),
+            "{change:?}"
+        );
     }
     // A small ring is drawn as arcs and needs no bins.
     run(&mut engine, [Command::VirtualNodes(10)]);
-    assert_eq!(engine.bins, Bins::default());
+    assert_eq!(*engine.rings.bins(), Bins::default());
 }
 
 #[test]
@@ -379,7 +391,11 @@ fn inspection_reports_range_owners_and_keys() {
     let replication = engine.spec.settings.replication();
     assert_eq!(
         owners,
-        engine.ring.preference_list(token, replication).to_vec()
+        engine
+            .rings
+            .current()
+            .preference_list(token, replication)
+            .to_vec()
     );
     assert_eq!(load, engine.contents.load(range));
     assert!(hottest.iter().all(|key| range.contains(key.token)));
@@ -401,7 +417,7 @@ fn inspection_reports_range_owners_and_keys() {
     assert!(
         hottest
             .iter()
-            .all(|key| engine.ring.primary(key.token) == Some(NodeId(3)))
+            .all(|key| engine.rings.current().primary(key.token) == Some(NodeId(3)))
     );
     // The selection survives a rebuild.
     run(&mut engine, [Command::VirtualNodes(100)]);

@@ -17,7 +17,11 @@ const CONVERGENCE_TIME: Duration = Duration::from_secs(60);
 fn replicas(engine: &Engine, key: &str) -> Vec<NodeId> {
     let replication = engine.spec.settings.replication();
     let key = token(key.as_bytes());
-    engine.ring.preference_list(key, replication).to_vec()
+    engine
+        .rings
+        .current()
+        .preference_list(key, replication)
+        .to_vec()
 }
 
 fn fault(engine: &mut Engine, fault: Fault) {

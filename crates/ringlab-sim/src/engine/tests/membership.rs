@@ -35,10 +35,10 @@ fn report_matches_brute_force_count() {
         Command::Reweight(NodeId(5), Weight::ZERO),
     ];
     for change in changes {
-        let before = engine.ring.clone();
+        let before = engine.rings.current().clone();
         run(&mut engine, [change]);
         let report = full_snapshot(&mut engine).change.unwrap();
-        let (moved, copies) = count_moves(&engine, &before, &engine.ring);
+        let (moved, copies) = count_moves(&engine, &before, engine.rings.current());
         assert_eq!((report.moved.keys, report.to_copy.keys), (moved, copies));
         assert_eq!(report.sent_again, Load::default());
         assert!(report.rerouted.keys <= moved);
@@ -46,7 +46,7 @@ fn report_matches_brute_force_count() {
         assert!(report.ended.is_some_and(|ended| ended > report.began));
         assert!(
             report.modulo.unwrap().keys > report.moved.keys
-                || before.storage_nodes() == engine.ring.storage_nodes()
+                || before.storage_nodes() == engine.rings.current().storage_nodes()
         );
         assert_holds_owned_keys(&mut engine);
     }
@@ -95,7 +95,7 @@ fn keys_stay_readable_while_node_drains() {
     let mut states = Vec::new();
     let mut phases = Vec::new();
     let mut key = 0;
-    while engine.progress.is_some() {
+    while engine.is_changing() {
         let poll = PollRequest {
             advance: Duration::from_micros(200),
             ..PollRequest::default()
@@ -112,9 +112,9 @@ fn keys_stay_readable_while_node_drains() {
         if states.last() != Some(&row.state) {
             states.push(row.state);
         }
-        if engine.pending_requests.is_empty() {
+        if !engine.has_pending_requests() {
             if key > 0
-                && let Some(trace) = &engine.trace
+                && let Some(trace) = engine.trace()
             {
                 let expected = format!("{}", (key - 7) % KEYS);
                 assert_eq!(trace.answer, Some(values(&[&expected])), "while it drains");
@@ -337,7 +337,7 @@ fn apparent_noop_is_queued_behind_other_changes() {
 #[test]
 fn rejected_change_does_not_block_queue() {
     let mut engine = engine();
-    engine.progress = Some(Progress::begin(engine.now()));
+    engine.active_change.begin(engine.now());
     engine.handle(add(1));
     let empty_change = ringlab_core::store::protocol::layout::MembershipChange::default();
     engine.cluster.admin(COORDINATOR, empty_change);

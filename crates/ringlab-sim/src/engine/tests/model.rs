@@ -190,7 +190,10 @@ impl Model {
         // Let the last write reach the third replica.
         self.engine.advance(Duration::from_millis(20));
         assert_holds_owned_keys(&mut self.engine);
-        assert_eq!(**self.engine.layout().reads(), *self.engine.ring);
+        assert_eq!(
+            **self.engine.layout().reads(),
+            **self.engine.rings.current()
+        );
         for node in self.engine.nodes() {
             assert_eq!(self.engine.condition(node.id), Condition::Well);
         }

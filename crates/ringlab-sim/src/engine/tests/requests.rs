@@ -64,7 +64,8 @@ fn traces_put_to_quorum() {
     );
     assert!(trace.steps.windows(2).all(|pair| pair[0].at <= pair[1].at));
     let owners = engine
-        .ring
+        .rings
+        .current()
         .preference_list(trace.token, engine.spec.settings.replication());
     let mut contacted: Vec<NodeId> = Vec::new();
     let mut quorums = Vec::new();

@@ -242,7 +242,8 @@ fn sloppy_quorum_accepts_write_that_strict_rejects() {
     let mut engine = engine();
     let replication = engine.spec.settings.replication();
     let replicas = engine
-        .ring
+        .rings
+        .current()
         .preference_list(token(b"key-9"), replication)
         .to_vec();
     for node in &replicas[1..] {
@@ -330,7 +331,8 @@ fn traces_hedged_read() {
     }
     let replication = engine.spec.settings.replication();
     let replicas = engine
-        .ring
+        .rings
+        .current()
         .preference_list(token(b"key-9"), replication)
         .to_vec();
     engine.handle(Command::Fault(Fault::Pause(replicas[0])));

@@ -92,7 +92,7 @@ fn removal_waits_for_the_last_copy_and_undo_reverses_its_loss() {
         &mut engine,
         [Command::Set(single_copy.to_vec()), put("cart", "tea")],
     );
-    let owner = engine.ring.primary(token(b"cart")).unwrap();
+    let owner = engine.rings.current().primary(token(b"cart")).unwrap();
     let blockers = blockers_after(&mut engine, [crash(owner.0), Command::Remove(vec![owner])]);
     assert_eq!(blockers, [owner]);
     run(&mut engine, [Command::Replace(blockers)]);
