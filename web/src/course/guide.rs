@@ -6,7 +6,7 @@ use std::cell::RefCell;
 use yew::prelude::*;
 
 use super::findings::{Facts, Finding};
-use super::step::{Deed, Step};
+use super::step::{Step, Subtask};
 use super::{chapters, progress};
 use crate::curriculum::address::{Address, Chapter, Place};
 use crate::engine::EngineHandle;
@@ -82,13 +82,13 @@ pub(super) fn Guide(Props { panel, player }: &Props) -> Html {
         None => {
             let may_act =
                 (step.choices.is_empty() || position.prediction.is_some()) && !is_working(state);
-            let deeds = facts
+            let subtasks = facts
                 .map(|facts| step.remaining(&facts))
-                .filter(|deeds| may_act && !deeds.is_empty());
+                .filter(|subtasks| may_act && !subtasks.is_empty());
             [
                 (
                     step.button,
-                    deeds.map(|deeds| perform(deeds, view, &engine, &dispatch)),
+                    subtasks.map(|subtasks| perform(subtasks, view, &engine, &dispatch)),
                 ),
                 again,
             ]
@@ -247,7 +247,7 @@ fn is_working(state: &EngineState) -> bool {
 }
 
 fn perform(
-    deeds: Vec<Deed>,
+    subtasks: Vec<Subtask>,
     view: &ViewState,
     engine: &EngineHandle,
     dispatch: &Dispatch,
@@ -258,11 +258,11 @@ fn perform(
         if is_paused {
             dispatch.dispatch(Action::Pause(false));
         }
-        for deed in deeds.iter().cloned() {
-            match deed {
-                Deed::Act(action) => send(&engine, &dispatch, action, false),
-                Deed::Show(action) => dispatch.dispatch(action),
-                Deed::ByHand(_) => {}
+        for subtask in subtasks.iter().cloned() {
+            match subtask {
+                Subtask::Act(action) => send(&engine, &dispatch, action, false),
+                Subtask::Show(action) => dispatch.dispatch(action),
+                Subtask::ByHand(_) => {}
             }
         }
     })

@@ -35,7 +35,7 @@ pub(crate) struct Step {
     pub task: &'static str,
     /// Empty if the task is a button of the page.
     pub button: &'static str,
-    pub deeds: fn(&Facts<'_>) -> Vec<Deed>,
+    pub subtasks: fn(&Facts<'_>) -> Vec<Subtask>,
     /// Returns what happened, once the task is done.
     pub finding: fn(&Facts<'_>) -> Option<Finding>,
     pub lesson: &'static str,
@@ -43,7 +43,7 @@ pub(crate) struct Step {
 
 /// One part of a step's task, which its button does.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Deed {
+pub(crate) enum Subtask {
     Act(LabAction),
     Show(Action),
     /// A part of the task that the button leaves to the student.
@@ -52,23 +52,23 @@ pub(crate) enum Deed {
 
 pub(super) const YES_OR_NO: &[&str] = &["Yes", "No"];
 
-pub(super) fn act(action: impl Into<LabAction>) -> Deed {
-    Deed::Act(action.into())
+pub(super) fn act(action: impl Into<LabAction>) -> Subtask {
+    Subtask::Act(action.into())
 }
 
-pub(super) fn crash(node: u32) -> Deed {
+pub(super) fn crash(node: u32) -> Subtask {
     act(Fault::Crash(NodeId(node)))
 }
 
-pub(super) fn get(user: User, key: &str) -> Deed {
+pub(super) fn get(user: User, key: &str) -> Subtask {
     act(Command::Request(user, Request::Get { key: key.into() }))
 }
 
-pub(super) fn add_node() -> Deed {
+pub(super) fn add_node() -> Subtask {
     act(Command::Add(vec![NewNode::default()]))
 }
 
-pub(super) fn held_put(user: User, key: &str, value: &str) -> Deed {
+pub(super) fn held_put(user: User, key: &str, value: &str) -> Subtask {
     let (key, value) = (key.into(), value.into());
     act(LabAction::Hold(user, Request::Put { key, value }))
 }

@@ -4,13 +4,13 @@ use ringlab_sim::engine::protocol::{Command, Fault, NewNode, Request};
 use ringlab_sim::lab::protocol::{Action, Fate};
 
 use super::findings::{Facts, Finding};
-use super::step::{Deed, Step};
+use super::step::{Step, Subtask};
 
 impl Step {
     /// Returns what has come of the step, once its task is done or can no longer be.
     pub(super) fn outcome(&self, facts: &Facts<'_>) -> Option<Finding> {
         let finding = (self.finding)(facts);
-        match (undone(&(self.deeds)(facts), facts), finding) {
+        match (undone(&(self.subtasks)(facts), facts), finding) {
             (_, finding) if self.choices.is_empty() => finding,
             (Some(undone), finding) if undone.is_empty() || finding.is_none() => finding,
             (_, finding) => Finding::off_task(finding.map(|it| it.text).unwrap_or_default()),
@@ -18,33 +18,36 @@ impl Step {
     }
 
     /// Returns what is left for the step's button to do.
-    pub(super) fn remaining(&self, facts: &Facts<'_>) -> Vec<Deed> {
-        let mut deeds = (self.deeds)(facts);
-        let undone = undone(&deeds, facts).unwrap_or_default();
-        deeds.retain(|deed| match deed {
-            Deed::Act(action) => {
+    pub(super) fn remaining(&self, facts: &Facts<'_>) -> Vec<Subtask> {
+        let mut subtasks = (self.subtasks)(facts);
+        let undone = undone(&subtasks, facts).unwrap_or_default();
+        subtasks.retain(|subtask| match subtask {
+            Subtask::Act(action) => {
                 let parts = parts(action);
                 parts.is_empty() || parts.iter().any(|part| undone.contains(part))
             }
-            Deed::Show(_) => true,
-            Deed::ByHand(_) => false,
+            Subtask::Show(_) => true,
+            Subtask::ByHand(_) => false,
         });
-        deeds
+        subtasks
     }
 }
 
 /// Returns the parts of the task that are still to do, or `None` if the run has left the task.
 ///
 /// Faults can come in any order, and so can puts, but a request must follow whatever else precedes it.
-fn undone(deeds: &[Deed], facts: &Facts<'_>) -> Option<Vec<Action>> {
-    let asked = deeds.iter().flat_map(|deed| match deed {
-        Deed::Act(action) | Deed::ByHand(action) => parts(action),
-        Deed::Show(_) => Vec::new(),
+fn undone(subtasks: &[Subtask], facts: &Facts<'_>) -> Option<Vec<Action>> {
+    let asked = subtasks.iter().flat_map(|subtask| match subtask {
+        Subtask::Act(action) | Subtask::ByHand(action) => parts(action),
+        Subtask::Show(_) => Vec::new(),
     });
     let mut undone: Vec<_> = asked.collect();
-    let moves_slider = deeds
-        .iter()
-        .any(|deed| matches!(deed, Deed::Act(Action::Command(Command::VirtualNodes(_)))));
+    let moves_slider = subtasks.iter().any(|subtask| {
+        matches!(
+            subtask,
+            Subtask::Act(Action::Command(Command::VirtualNodes(_)))
+        )
+    });
     let frame = &facts.state.frame;
     let taken = frame.actions.saturating_sub(facts.since) as usize;
     let mut apart = Vec::new();

@@ -191,7 +191,7 @@ impl Engine {
         let began = self.cluster.now();
         let mut report = report(action, began, before, after, &moved, &self.contents);
         // Only losing nodes can lose data. The leader reports the amount later, if there is any.
-        report.bereft = (!change.lost.is_empty()).then(PossibleDataLoss::default);
+        report.possible_loss = (!change.lost.is_empty()).then(PossibleDataLoss::default);
         self.last_change
             .set_report(report, ModuloCounter::between(&old_ring, &ring));
         (old_ring, old_primaries)

@@ -93,7 +93,7 @@ impl History {
             Some(Cause::Actions(actions)) => actions,
             _ => Vec::new(),
         };
-        actions.push(report.deed.clone());
+        actions.push(report.action.clone());
         actions.dedup();
         let cause = self
             .setting_changed(engine)

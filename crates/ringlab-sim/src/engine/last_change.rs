@@ -48,7 +48,7 @@ impl LastChange {
     pub(super) fn begin(&mut self, is_takeover: bool) {
         if is_takeover {
             self.merged
-                .extend(self.report.take().map(|blocked| blocked.deed));
+                .extend(self.report.take().map(|blocked| blocked.action));
         } else {
             self.merged.clear();
             self.number += 1;
@@ -90,7 +90,7 @@ impl LastChange {
         let Some(report) = &mut self.report else {
             return false;
         };
-        report.bereft = Some(loss);
+        report.possible_loss = Some(loss);
         true
     }
 

@@ -87,8 +87,8 @@ pub(super) fn report(
     // Every new owner gains the lost ranges, but no source can send them.
     let to_copy = (0..*owners).fold(gained, |left, _| left - lost);
     ChangeReport {
-        bereft: None,
-        deed: action,
+        possible_loss: None,
+        action,
         began,
         ended: None,
         total: contents.total(),

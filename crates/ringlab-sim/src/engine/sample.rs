@@ -30,7 +30,7 @@ impl Engine {
     pub(crate) fn previous_replicas(&self, token: Token) -> Option<PreferenceList> {
         let (ring, _) = self.rings.previous()?;
         let is_of_settings = matches!(
-            self.last_change.report()?.deed,
+            self.last_change.report()?.action,
             UndoAction::Set(..) | UndoAction::Configure
         );
         (!is_of_settings).then(|| ring.preference_list(token, self.spec.settings.replication()))

@@ -66,7 +66,11 @@ impl Engine {
     /// the blocked change leads.
     fn report_from(&mut self, serving: &Placement, target: &ClusterSpec) -> MembershipChange {
         let change = self.change_from(serving);
-        let Some(deed) = self.last_change.report().map(|report| report.deed.clone()) else {
+        let Some(action) = self
+            .last_change
+            .report()
+            .map(|report| report.action.clone())
+        else {
             return change;
         };
         let members = serving.ring.nodes().filter(|node| node.id != COORDINATOR);
@@ -82,7 +86,7 @@ impl Engine {
         }
         self.rings = Rings::new(serving.ring.clone(), &self.contents);
         self.bump_all_revisions();
-        let previous = self.track(deed, &change, serving.sizes);
+        let previous = self.track(action, &change, serving.sizes);
         self.rings.set_previous(previous);
         change
     }

@@ -5,7 +5,7 @@ use ringlab_sim::engine::protocol::{Condition, Fault, User};
 
 use super::{VALUE_OR_ERROR, VALUES};
 use crate::course::findings::{Finding, holders, latest, quoted};
-use crate::course::step::{Deed, Step, Text, YES_OR_NO, act, crash, get, held_put};
+use crate::course::step::{Step, Subtask, Text, YES_OR_NO, act, crash, get, held_put};
 use crate::curriculum::chapters::CITY;
 use crate::curriculum::chapters::lost_writes::DROP_ANSWER;
 use crate::state::Action as ViewAction;
@@ -29,11 +29,11 @@ pub(super) const TEXT: Text = Text {
             choices: YES_OR_NO,
             task: "Hold a put. Below the ring, deliver the write, drop the answer, and deliver the reply that follows.",
             button: "Put “Lisbon”, and hold it",
-            deeds: |_| {
+            subtasks: |_| {
                 vec![
-                    Deed::Show(ViewAction::Hold(true)),
+                    Subtask::Show(ViewAction::Hold(true)),
                     held_put(User::Ada, CITY, "Lisbon"),
-                    Deed::ByHand(DROP_ANSWER),
+                    Subtask::ByHand(DROP_ANSWER),
                 ]
             },
             finding: |facts| {
@@ -55,7 +55,7 @@ pub(super) const TEXT: Text = Text {
             choices: VALUE_OR_ERROR,
             task: "Crash node2, then press Get.",
             button: "Crash node2, then get",
-            deeds: |_| vec![crash(2), get(User::Ada, CITY)],
+            subtasks: |_| vec![crash(2), get(User::Ada, CITY)],
             finding: |facts| facts.value(facts.without(2, facts.gets(CITY))?, VALUES),
             lesson: "A failed put has an unknown outcome. Any get that meets its version returns it, and read repair spreads it.",
         },
@@ -67,7 +67,7 @@ pub(super) const TEXT: Text = Text {
             choices: YES_OR_NO,
             task: "Wipe the disks of node1 and node3.",
             button: "Wipe node1 and node3",
-            deeds: |_| vec![act(Fault::Wipe(NodeId(1))), act(Fault::Wipe(NodeId(3)))],
+            subtasks: |_| vec![act(Fault::Wipe(NodeId(1))), act(Fault::Wipe(NodeId(3)))],
             finding: |facts| {
                 let is_wiped = [1, 3].map(|node| facts.condition(node)) == [Condition::Wiped; 2];
                 let left = quoted(&latest(facts.copies(CITY).filter(|_| is_wiped)?));

@@ -28,7 +28,7 @@ pub(super) const TEXT: Text = Text {
             choices: YES_OR_NO,
             task: "Select node1 and crash it. Then press Get.",
             button: "Crash node1, then get",
-            deeds: |_| vec![crash(1), get(User::Ada, CITY)],
+            subtasks: |_| vec![crash(1), get(User::Ada, CITY)],
             finding: |facts| facts.success(facts.without(1, facts.gets(CITY))?),
             lesson: "A crash spares the disk, but a key with one copy is out of reach until its node is back.",
         },
@@ -40,7 +40,7 @@ pub(super) const TEXT: Text = Text {
             choices: YES_OR_NO,
             task: "Crash node2, then put “Lisbon”. Watch the cards.",
             button: "Crash node2, then put",
-            deeds: |_| vec![crash(2), act(put(User::Ada, CITY, "Lisbon"))],
+            subtasks: |_| vec![crash(2), act(put(User::Ada, CITY, "Lisbon"))],
             finding: |facts| facts.success(facts.without(2, facts.puts(CITY))?),
             lesson: "A quorum need not wait for every replica. The price is that one which misses a put keeps its old version: it is stale.",
         },
@@ -52,7 +52,7 @@ pub(super) const TEXT: Text = Text {
             choices: VALUE_OR_ERROR,
             task: "Press Get, and watch the card of node2.",
             button: "Get “city”",
-            deeds: |_| vec![get(User::Ada, CITY)],
+            subtasks: |_| vec![get(User::Ada, CITY)],
             finding: |facts| facts.value(facts.gets(CITY).next()?, VALUES),
             lesson: "With R + W > N, a get meets a replica of every put that succeeded, and the newer version wins. A read repair sends it to a stale replica that answered.",
         },
@@ -64,7 +64,7 @@ pub(super) const TEXT: Text = Text {
             choices: VALUE_OR_ERROR,
             task: "Partition node1 and node3. Then press Get.",
             button: "Cut off the others, then get",
-            deeds: |_| {
+            subtasks: |_| {
                 vec![
                     act(Fault::Partition(vec![NodeId(1), NodeId(3)])),
                     get(User::Ada, CITY),

@@ -30,7 +30,7 @@ pub(super) const TEXT: Text = Text {
             choices: &["Within 1 s", "Within 20 s", "Later"],
             task: "Crash node3, and watch what the others believe.",
             button: "Crash node3",
-            deeds: |_| vec![crash(BEHIND)],
+            subtasks: |_| vec![crash(BEHIND)],
             finding: |facts| {
                 let (node, after) = facts.state.frame.detection?;
                 let seconds = after.as_secs_f64();
@@ -53,7 +53,7 @@ pub(super) const TEXT: Text = Text {
             choices: &["Two", "Three", "Four"],
             task: "Put “Lisbon”, and watch the card of node2.",
             button: "Put “Lisbon”",
-            deeds: |_| vec![act(put(User::Ada, CITY, "Lisbon"))],
+            subtasks: |_| vec![act(put(User::Ada, CITY, "Lisbon"))],
             finding: |facts| {
                 let (put, copies) = (facts.puts(CITY).next()?, facts.copies(CITY)?);
                 let disks = holders(copies, put);
@@ -81,7 +81,7 @@ pub(super) const TEXT: Text = Text {
             choices: YES_OR_NO,
             task: "Restart node3, and watch both cards.",
             button: "Restart node3",
-            deeds: |_| vec![act(Fault::Restart(NodeId(BEHIND)))],
+            subtasks: |_| vec![act(Fault::Restart(NodeId(BEHIND)))],
             finding: |facts| caught_up(facts).filter(|_| facts.state.frame.health.hints == 0),
             lesson: "The holder delivers a hint once its replica is back, and then deletes it: hinted handoff. Until then, a get can miss the write.",
         },
@@ -93,7 +93,7 @@ pub(super) const TEXT: Text = Text {
             choices: YES_OR_NO,
             task: "Turn it on, and watch the comparison go down the trees.",
             button: "Turn on anti-entropy",
-            deeds: |_| vec![act(Command::Set(vec![(Setting::AntiEntropy, 1)]))],
+            subtasks: |_| vec![act(Command::Set(vec![(Setting::AntiEntropy, 1)]))],
             finding: |facts| {
                 let is_on = facts.state.spec.get()?.settings.get(Setting::AntiEntropy) == 1;
                 caught_up(facts).filter(|_| is_on)

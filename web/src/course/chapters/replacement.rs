@@ -30,7 +30,7 @@ pub(super) const TEXT: Text = Text {
             choices: YES_OR_NO,
             task: "Select node1 and remove it.",
             button: "Remove node1",
-            deeds: |_| vec![act(Command::Remove(vec![NodeId(1)]))],
+            subtasks: |_| vec![act(Command::Remove(vec![NodeId(1)]))],
             finding: |facts| {
                 let frame = &facts.state.frame;
                 let change = facts.change().filter(|_| frame.recent_writes >= SAMPLE)?;
@@ -51,7 +51,7 @@ pub(super) const TEXT: Text = Text {
             choices: YES_OR_NO,
             task: "Add a node.",
             button: "Add a node",
-            deeds: |_| vec![add_node()],
+            subtasks: |_| vec![add_node()],
             finding: |facts| match facts.state.frame.blockers.first() {
                 Some(blocker) => Finding::new(
                     true,
@@ -71,7 +71,7 @@ pub(super) const TEXT: Text = Text {
             choices: YES_OR_NO,
             task: "Select node2 and replace it.",
             button: "Replace node2",
-            deeds: |_| vec![act(Command::Replace(vec![NodeId(2)]))],
+            subtasks: |_| vec![act(Command::Replace(vec![NodeId(2)]))],
             finding: |facts| {
                 let (change, health) = (facts.change()?, &facts.state.frame.health);
                 let lost = health.lost_keys + health.lost_writes;

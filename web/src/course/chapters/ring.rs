@@ -4,7 +4,7 @@ use ringlab_core::ring::hash::token;
 use ringlab_sim::engine::protocol::{Request, UndoAction};
 
 use crate::course::findings::{Facts, Finding, NO_CHOICE, has_succeeded, quoted};
-use crate::course::step::{Deed, Step, Text, add_node};
+use crate::course::step::{Step, Subtask, Text, add_node};
 use crate::curriculum::chapters::CITY;
 use crate::format::numbers::{percent, ratio};
 use crate::format::text::brief;
@@ -36,7 +36,7 @@ pub(super) const TEXT: Text = Text {
             choices: &[],
             task: "Store a value of your own: press Put, below.",
             button: "",
-            deeds: |_| Vec::new(),
+            subtasks: |_| Vec::new(),
             finding: |facts| {
                 let is_put =
                     |it: &&_| has_succeeded(it) && matches!(it.request, Request::Put { .. });
@@ -60,7 +60,7 @@ pub(super) const TEXT: Text = Text {
             choices: SHARES,
             task: "Add a node, and watch which keys move.",
             button: "Add a node",
-            deeds: |_| vec![add_node()],
+            subtasks: |_| vec![add_node()],
             finding: joined,
             lesson: "A new node takes only the arc before it, from the node that comes after it. About 1 key in n moves.",
         },
@@ -72,8 +72,8 @@ pub(super) const TEXT: Text = Text {
             choices: SHARES,
             task: "Put the two side by side.",
             button: "Compare with hash mod n",
-            deeds: |facts| match compared_shares(facts.state) {
-                Some(_) => vec![Deed::Show(ViewAction::Compare(true))],
+            subtasks: |facts| match compared_shares(facts.state) {
+                Some(_) => vec![Subtask::Show(ViewAction::Compare(true))],
                 None => vec![add_node()],
             },
             finding: |facts| {
@@ -97,7 +97,7 @@ fn third(share: f64) -> usize {
 
 fn joined(facts: &Facts<'_>) -> Option<Finding> {
     let change = facts.change().filter(|_| facts.has_acted())?;
-    let UndoAction::Add(_, Some(name)) = &change.deed else {
+    let UndoAction::Add(_, Some(name)) = &change.action else {
         return None;
     };
     let share = ratio(change.moved.keys, change.total.keys);

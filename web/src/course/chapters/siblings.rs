@@ -3,7 +3,7 @@
 use ringlab_sim::engine::protocol::{Command, User};
 
 use crate::course::findings::{Facts, Finding, NO_CHOICE, has_succeeded, latest, quoted};
-use crate::course::step::{Deed, Step, Text, act, get, held_put};
+use crate::course::step::{Step, Subtask, Text, act, get, held_put};
 use crate::curriculum::chapters::siblings::CART;
 use crate::mechanisms::Mechanism;
 use crate::setup::put;
@@ -36,12 +36,12 @@ pub(super) const TEXT: Text = Text {
             choices: COUNTS,
             task: "Send both puts and hold them. Below the ring, deliver their messages in any order.",
             button: "Send both, and hold them",
-            deeds: |_| {
+            subtasks: |_| {
                 let puts = [
                     held_put(User::Ada, CART, "bread, milk"),
                     held_put(User::Ben, CART, "bread, tea"),
                 ];
-                [Deed::Show(ViewAction::Hold(true))]
+                [Subtask::Show(ViewAction::Hold(true))]
                     .into_iter()
                     .chain(puts)
                     .collect()
@@ -61,7 +61,7 @@ pub(super) const TEXT: Text = Text {
             choices: COUNTS,
             task: "As Ada, put “bread, milk, jam”.",
             button: "Let Ada add jam",
-            deeds: |_| vec![act(put(User::Ada, CART, "bread, milk, jam"))],
+            subtasks: |_| vec![act(put(User::Ada, CART, "bread, milk, jam"))],
             finding: |facts| facts.puts(CART).next().and_then(|_| kept(facts)),
             lesson: "Being later is not enough: a put cannot replace a sibling that its user has never seen.",
         },
@@ -77,7 +77,7 @@ pub(super) const TEXT: Text = Text {
             choices: COUNTS,
             task: "As Ada, press Get. Then put “bread, milk, tea”.",
             button: "Let Ada get and merge",
-            deeds: |_| {
+            subtasks: |_| {
                 vec![
                     get(User::Ada, CART),
                     act(Command::Settle),

@@ -6,7 +6,7 @@ use ringlab_sim::lab::protocol::{Action, Fate, HeldMessage};
 
 use super::*;
 use crate::course::findings::{Facts, Finding, NO_CHOICE};
-use crate::course::step::Deed;
+use crate::course::step::Subtask;
 use crate::curriculum::chapters::{CITY, lisbon, start};
 use crate::setup::{Setup, put};
 use crate::tests::Page;
@@ -40,11 +40,11 @@ fn follow(place: Place, decide: fn(&HeldMessage) -> Fate) -> (Finding, Page) {
     if step.button.is_empty() {
         page.send(put(User::Ada, "city", "Lisbon"), 0);
     }
-    for deed in with_facts(&page, prepared, |facts| step.remaining(facts)) {
-        match deed {
-            Deed::Act(action) => page.send(action, 0),
-            Deed::Show(action) => page.show(action),
-            Deed::ByHand(_) => panic!("the button leaves that to the student"),
+    for subtask in with_facts(&page, prepared, |facts| step.remaining(facts)) {
+        match subtask {
+            Subtask::Act(action) => page.send(action, 0),
+            Subtask::Show(action) => page.show(action),
+            Subtask::ByHand(_) => panic!("the button leaves that to the student"),
         }
     }
     for _ in 0..100 {

@@ -16,7 +16,8 @@ use super::snapshot::UndoAction;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ChangeReport {
     /// The action that caused the change.
-    pub deed: UndoAction,
+    #[serde(rename = "deed")]
+    pub action: UndoAction,
     /// When the change started.
     pub began: Instant,
     /// When the old layout was retired; `None` while data still moves.
@@ -39,7 +40,8 @@ pub struct ChangeReport {
     /// Keys with no live copy left.
     pub lost: Load,
     /// Possible data loss, or `None` if the change declares no node lost.
-    pub bereft: Option<PossibleDataLoss>,
+    #[serde(rename = "bereft")]
+    pub possible_loss: Option<PossibleDataLoss>,
     /// Fraction of the ring whose primary changed.
     pub share_moved: f64,
     /// The load that would move between two perfectly balanced rings, which is the total growth of

@@ -171,7 +171,7 @@ fn replaces_crashed_node_without_data_loss() {
     run(&mut engine, [replace]);
     let change = full_snapshot(&mut engine).change.unwrap();
     assert_eq!(change.lost, Load::default());
-    assert_eq!(change.bereft, Some(PossibleDataLoss::default()));
+    assert_eq!(change.possible_loss, Some(PossibleDataLoss::default()));
     let rows = table(&mut engine).rows;
     assert!(
         rows.iter().all(|row| row.id != node),
@@ -218,11 +218,11 @@ fn replacing_several_nodes_reports_data_loss() {
     }
     run(&mut engine, [Command::Replace(lost)]);
     let change = full_snapshot(&mut engine).change.unwrap();
-    assert_eq!(change.deed, UndoAction::Replace(2, None));
+    assert_eq!(change.action, UndoAction::Replace(2, None));
     let Some(PossibleDataLoss {
         of_all,
         of_a_quorum,
-    }) = change.bereft
+    }) = change.possible_loss
     else {
         panic!("expected a data loss report");
     };

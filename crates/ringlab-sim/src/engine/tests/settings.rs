@@ -152,7 +152,7 @@ fn raising_n_copies_data_while_serving_requests() {
     let nodes = snapshot.nodes.unwrap();
     assert_eq!(nodes.effective, (3, 2, 2), "reads use the old quorum");
     let report = snapshot.change.unwrap();
-    assert_eq!(report.deed, UndoAction::Set(Setting::N, 5));
+    assert_eq!(report.action, UndoAction::Set(Setting::N, 5));
     assert_eq!(
         (report.moved.keys, report.to_copy.keys),
         (0, 2 * u64::from(KEYS))

@@ -17,10 +17,9 @@ const ADDED_NAMES_MAX: u64 = 8;
 /// Returns whether a membership change has started but is not committed, so that reads still go to
 /// the old owners.
 pub(crate) fn is_planned(state: &EngineState) -> bool {
-    let changes_nodes = state
-        .change
-        .get()
-        .is_some_and(|change| !matches!(change.deed, UndoAction::Set(..) | UndoAction::Configure));
+    let changes_nodes = state.change.get().is_some_and(|change| {
+        !matches!(change.action, UndoAction::Set(..) | UndoAction::Configure)
+    });
     let transfer = state.transfer.as_ref();
     let is_uncommitted = transfer
         .is_some_and(|transfer| matches!(transfer.phase, Phase::Announce | Phase::Transfer));

@@ -29,7 +29,7 @@ pub(super) fn report(table: &NodeTable, state: &EngineState) -> Html {
     html! {
         <details class="node-report" open={nodes <= EXPANDED_NODES_MAX}>
             <summary>
-                <strong>{ change.map_or_else(|| "Balance".to_owned(), |change| describe(&change.deed)) }</strong>
+                <strong>{ change.map_or_else(|| "Balance".to_owned(), |change| describe(&change.action)) }</strong>
                 if change.is_some_and(|change| change.ended.is_none()) { { " " }<small class="badge neutral">{ "planned" }</small> }
                 <span>{ totals.join(" · ") }</span>
             </summary>

@@ -84,7 +84,7 @@ impl LastChange {
 
 fn moves_copies(change: &ChangeReport) -> bool {
     // A setting such as N can add copies, and move none.
-    let is_of_nodes = !matches!(change.deed, UndoAction::Set(..) | UndoAction::Configure);
+    let is_of_nodes = !matches!(change.action, UndoAction::Set(..) | UndoAction::Configure);
     change.share_moved > 0.0 || (is_of_nodes && change.to_copy.keys > 0)
 }
 

@@ -13,10 +13,10 @@ use crate::views::cluster::nodes::current::has_switched;
 pub(crate) fn latest(state: &EngineState) -> Option<ChangeReport> {
     let mut report = state.change.get()?.clone();
     if let (UndoAction::Configure, Some(change)) =
-        (&report.deed, Change::last_of_layout(state.entries()))
+        (&report.action, Change::last_of_layout(state.entries()))
         && let Cause::Copies(copies) = change.after.cause
     {
-        report.deed = UndoAction::Set(Setting::N, copies.into());
+        report.action = UndoAction::Set(Setting::N, copies.into());
     }
     if has_switched(state) {
         // The picture already has the keys on their new nodes.
@@ -28,7 +28,7 @@ pub(crate) fn latest(state: &EngineState) -> Option<ChangeReport> {
 /// States what the change has cost, or will cost if it has not finished.
 /// `merged` are the blocked changes that it includes.
 pub(crate) fn cost(change: &ChangeReport, merged: &[UndoAction], has_copies: bool) -> String {
-    let action = describe_all(merged.iter().chain([&change.deed]));
+    let action = describe_all(merged.iter().chain([&change.action]));
     let is_done = change.ended.is_some();
     let copies = plural(change.to_copy.keys, "copy", "copies");
     let (keys, share) = (
@@ -62,7 +62,7 @@ pub(crate) fn primaries(change: &ChangeReport) -> Option<String> {
 
 /// Describes the data that was, or may have been, lost with replaced nodes, once the change has ended.
 pub(crate) fn data_loss(change: &ChangeReport) -> Option<String> {
-    let loss = change.ended.and(change.bereft)?;
+    let loss = change.ended.and(change.possible_loss)?;
     let certain = format!("{} of the ring lost every replica.", percent(loss.of_all));
     let possible = format!(
         "Recent writes may be lost in {} of the ring.",

@@ -69,7 +69,7 @@ fn table() -> NodeTable {
 pub(crate) fn report() -> ChangeReport {
     let evenness = (Imbalance::default(), Imbalance::default());
     ChangeReport {
-        deed: UndoAction::Add(1, Some("node-9".parse().expect("a short name"))),
+        action: UndoAction::Add(1, Some("node-9".parse().expect("a short name"))),
         began: Instant(0),
         ended: Some(Instant(9)),
         total: load(50_000, 1_000, 1_280_000),
@@ -79,7 +79,7 @@ pub(crate) fn report() -> ChangeReport {
         sent_again: Load::default(),
         sent: load(9_000, 0, 90_000),
         lost: Load::default(),
-        bereft: None,
+        possible_loss: None,
         share_moved: 0.1,
         balance: load(5_555, 0, 0),
         modulo: Some(load(44_444, 0, 0)),
@@ -220,7 +220,7 @@ fn cost_distinguishes_primaries_from_copies_and_planned_from_done() {
         change::cost(&report, &[], true),
         "Adding node-9 transferred 9,000 copies."
     );
-    (report.deed, report.moved, report.ended) =
+    (report.action, report.moved, report.ended) =
         (UndoAction::Set(Setting::N, 4), Load::default(), None);
     assert_eq!(
         change::cost(&report, &[], false),
@@ -241,11 +241,17 @@ fn repeated_copies_are_explained() {
 #[test]
 fn replacement_distinguishes_certain_from_possible_loss() {
     let describe = |of_all, of_a_quorum| {
-        let bereft = Some(PossibleDataLoss {
+        let possible_loss = Some(PossibleDataLoss {
             of_all,
             of_a_quorum,
         });
-        plain(&change::data_loss(&ChangeReport { bereft, ..report() }).unwrap())
+        plain(
+            &change::data_loss(&ChangeReport {
+                possible_loss,
+                ..report()
+            })
+            .unwrap(),
+        )
     };
     assert_eq!(describe(0.0, 0.0), "No data was lost.");
     assert_eq!(describe(0.012, 0.0), "1.2% of the ring lost every replica.");

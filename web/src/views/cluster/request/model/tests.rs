@@ -56,7 +56,7 @@ fn layout_change_outdates_trace() {
     assert!(is_current(&trace_at(250), Some(&after)));
     // Only the latest change is known, and a node may have joined before W was set.
     let quorum = ChangeReport {
-        deed: UndoAction::Set(Setting::W, 3),
+        action: UndoAction::Set(Setting::W, 3),
         ..after
     };
     assert!(!is_current(&trace_at(50), Some(&quorum)));
