@@ -6,7 +6,7 @@ use std::time::Duration;
 use ringlab::ring::NodeId;
 use ringlab::store::model::pair::Key;
 use ringlab::store::{
-    AdminCommand, AdminError, Effect, Event, Input, Level, Node, Outcome, Request, RequestId, Timer,
+    AdminCommand, AdminError, Effect, Event, Input, Node, Outcome, Request, RequestId, Timer,
 };
 use ringlab::time::Instant;
 use ringlab_disk::directory::Directory;
@@ -30,10 +30,7 @@ impl Cluster {
     pub fn add(&mut self, node: Node<Directory>) {
         let id = node.id();
         self.timers.retain(|(owner, _), _| *owner != id);
-        let connected = |peer| Input::PeerLevel {
-            peer,
-            level: Level::LATEST,
-        };
+        let connected = Input::PeerConnected;
         let mut inputs = VecDeque::from([(id, Input::Start)]);
         for &peer in self.nodes.keys() {
             inputs.extend([(id, connected(peer)), (peer, connected(id))]);

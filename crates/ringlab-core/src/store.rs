@@ -41,7 +41,6 @@ pub mod backup;
 pub use self::api::ApiError;
 pub use self::client::{Client, Fitness, Next};
 pub use self::model::condition::{Condition, ETag};
-pub use self::model::level::Level;
 pub use self::node::Node;
 pub use self::protocol::{
     AdminCommand, AdminError, Effect, Event, Input, Outcome, PeerMessage, Refusal, Request,

@@ -32,7 +32,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::version::ClusterId;
-use ringlab_core::store::{Input, Level, PeerMessage};
+use ringlab_core::store::{Input, PeerMessage};
 use ringlab_wire::{Call, Contact, Reply};
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
@@ -225,7 +225,7 @@ impl Network {
     fn introduce(&self, link: &Link) {
         let (peer, unix_time) = (link.contact.id, None);
         self.tell_node(if link.was_reached() {
-            connected(peer)
+            Input::PeerConnected(peer)
         } else {
             Input::PeerUnreached(peer)
         });
@@ -290,11 +290,6 @@ impl Transport for Network {
     fn detach(&self, _node: NodeId) {
         *lock(&self.mailbox) = None;
     }
-}
-
-fn connected(peer: NodeId) -> Input {
-    let level = Level::LATEST;
-    Input::PeerLevel { peer, level }
 }
 
 async fn until(mut stopping: watch::Receiver<()>, task: impl Future<Output = ()>) {

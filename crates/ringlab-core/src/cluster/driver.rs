@@ -301,7 +301,7 @@ impl<D: Disk, I: Interceptor> Driver<D, I> {
             return;
         }
         let delivery = match self.nodes.get(&to) {
-            Some(peer) => (message.for_level(peer.level())).map(|message| (from, to, message)),
+            Some(_) => Some((from, to, message)),
             // As in the server, a request need not wait for a node that is known to be stopped.
             None => (self.nodes[&from].rejection_of(&message)).map(|reply| (to, from, reply)),
         };
@@ -310,13 +310,12 @@ impl<D: Disk, I: Interceptor> Driver<D, I> {
         }
     }
 
-    /// Tells a node that has just started and each of its peers the other's protocol level.
+    /// Tells a node that has just started and each of its peers whether they reach each other.
     fn connect(&mut self, id: NodeId) {
         for &other in self.nodes.keys().filter(|&&other| other != id) {
             for (node, peer) in [(id, other), (other, id)] {
                 let input = if self.interceptor.connects(node, peer) {
-                    let level = self.nodes[&peer].level();
-                    Input::PeerLevel { peer, level }
+                    Input::PeerConnected(peer)
                 } else {
                     Input::PeerUnreached(peer)
                 };

@@ -32,8 +32,8 @@ use crate::store::protocol::layout::{Layout, Stage};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{AppendId, Event, MembershipMessage, NodeState};
 use crate::store::replica::Replica;
+use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
-use crate::store::storage::{Batch, RangeSet};
 
 use self::forgotten::ForgottenChangePoll;
 use self::leader::Leader;
@@ -226,11 +226,6 @@ impl MembershipState {
     /// Returns the nodes that this node waits for as the leader of a change.
     pub(crate) fn awaited_nodes(&self) -> Vec<NodeId> {
         self.leader.iter().flat_map(Leader::awaited).collect()
-    }
-
-    /// Iterates over the batches that this node has sent and their targets have not acknowledged.
-    pub(crate) fn batches_in_flight(&self) -> impl Iterator<Item = (NodeId, &Batch)> {
-        self.transfer.iter().flat_map(Transfer::in_flight)
     }
 
     /// Returns the ids of all members in ascending order, including those joining or leaving.

@@ -3,7 +3,6 @@
 pub mod condition;
 pub mod envelope;
 pub mod health;
-pub mod level;
 pub(crate) mod checkpoint;
 pub mod pair;
 pub mod quorum;

@@ -29,14 +29,13 @@ pub(crate) mod testing;
 mod tombstone_gc;
 
 use crate::ring::NodeId;
-use crate::sorted::SortedMap;
+use crate::sorted::{SortedMap, SortedSet};
 use crate::store::anti_entropy::{AntiEntropyState, SharedRanges};
 use crate::store::coordinator::{ClusterView, Coordinator, Reply};
 use crate::store::gossip::Gossip;
 use crate::store::membership::settings_broadcast::SettingsBroadcast;
 use crate::store::membership::{Context, MembershipState};
 use crate::store::model::health::Health;
-use crate::store::model::level::{Level, PeerLevels};
 use crate::store::model::settings::{Epoch, Settings, VersionedSettings};
 use crate::store::protocol::layout::Layout;
 use crate::store::protocol::outbox::Outbox;
@@ -100,10 +99,8 @@ pub struct Node<D = MemoryDisk> {
     settings: Settings,
     /// The version of `settings`.
     epoch: Epoch,
-    /// The highest protocol level that this node uses.
-    level: Level,
-    /// The levels that the driver has agreed with peers, or `None` for one that it has not reached.
-    peer_levels: SortedMap<NodeId, Option<Level>>,
+    /// The peers that the driver has reported, whether or not the layout lists them.
+    reported_peers: SortedSet<NodeId>,
     /// The operator's command that awaits its reply.
     pending_command: Option<PendingCommand>,
     membership: MembershipState,
@@ -150,8 +147,7 @@ impl<D: Disk> Node<D> {
             id: options.node,
             settings,
             epoch,
-            level: options.level,
-            peer_levels: SortedMap::new(),
+            reported_peers: SortedSet::new(),
             pending_command: None,
             membership,
             replica,
@@ -184,9 +180,7 @@ impl<D: Disk> Node<D> {
     ///   resend one after reconnecting, and never pass a request twice. A node ignores most duplicates,
     ///   but forgets them when it restarts: a write that arrives both before and after that can be
     ///   stored twice, and so outlive its deletion.
-    /// - If a peer may run an older release, agree on a [`Level`] for each connection. Report it as
-    ///   [`Input::PeerLevel`], and pass what you send through
-    ///   [`PeerMessage::for_level`](crate::store::PeerMessage::for_level).
+    /// - Report each new connection to a peer as [`Input::PeerConnected`].
     /// - If peers have clocks of their own, report them regularly as [`Input::PeerClock`].
     /// - Return each [`Effect::Reply`] to the client that made the request, and each
     ///   [`Effect::AdminReply`] to the operator.
@@ -290,21 +284,12 @@ impl<D: Disk> Node<D> {
             self.with_recovery(out, |recovery, cx, out| recovery.distrust_values(cx, out));
         }
         self.note_missed_writes(out);
-        if self.level >= Level::V2 {
-            self.recovery
-                .schedule_checkpoint(self.replica.appends(), out);
-        }
+        self.recovery
+            .schedule_checkpoint(self.replica.appends(), out);
         self.advance_command(out);
         self.replica.set_alone(self.membership.is_alone());
         self.replica
             .run_upkeep(self.state() == NodeState::Joining, out);
-    }
-
-    const fn levels(&self) -> PeerLevels<'_> {
-        PeerLevels {
-            own: self.level,
-            reported: &self.peer_levels,
-        }
     }
 
     /// Lends the other components to the membership state machine for one call.
@@ -334,18 +319,15 @@ impl<D: Disk> Node<D> {
             Input::Timer(timer) => self.handle_timeout(timer.0, out),
             Input::Start => self.verify_and_start(out),
             Input::Admin { id, command } => self.administer(id, command, out),
-            Input::PeerLevel { peer, level } => {
-                self.peer_levels.insert(peer, Some(level));
-                // The peer has just connected. It may have restarted, and lost what this node had
-                // told it.
+            Input::PeerConnected(peer) => {
+                self.reported_peers.insert(peer);
+                // The peer may have restarted, and lost what this node had told it.
                 self.with_recovery(out, |recovery, cx, out| {
                     recovery.requery_witness(peer, cx, out)
                 });
-                self.with_recovery(out, |recovery, cx, out| {
-                    recovery.share_possible_loss(peer, cx, out)
-                });
+                self.recovery.share_possible_loss(peer, out);
             }
-            Input::PeerUnreached(peer) => drop(self.peer_levels.insert(peer, None)),
+            Input::PeerUnreached(peer) => drop(self.reported_peers.insert(peer)),
             Input::PeerClock { peer, unix_time } => self.set_peer_clock(peer, unix_time, out.now),
         }
     }

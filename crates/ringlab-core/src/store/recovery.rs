@@ -28,7 +28,6 @@ use crate::ring::NodeId;
 use crate::ring::hash::Token;
 use crate::sorted::SortedSet;
 use crate::store::membership::MembershipState;
-use crate::store::model::level::PeerLevels;
 use crate::store::protocol::Input;
 use crate::store::protocol::layout::{Stage, Step};
 use crate::store::replica::Replica;
@@ -65,8 +64,6 @@ pub(crate) struct Recovery {
     startup_warnings: Vec<String>,
     /// The layout version at which the resync of an older copy of the disk ended, or may have ended.
     restored_version: Option<u64>,
-    /// The peers that have asked for records which their level could not decode.
-    unserved_peers: SortedSet<NodeId>,
 }
 
 /// How far this run relies on its disk, and so what a sign of a rollback means.
@@ -99,7 +96,8 @@ pub(crate) struct Context<'a, D> {
     pub(crate) id: NodeId,
     pub(crate) replica: &'a mut Replica<D>,
     pub(crate) membership: &'a mut MembershipState,
-    pub(crate) levels: PeerLevels<'a>,
+    /// The peers that the driver has reported since the node started.
+    pub(crate) reported_peers: &'a SortedSet<NodeId>,
     /// The time since the Unix epoch.
     pub(crate) unix_time: Duration,
     /// The time by which values expire, in milliseconds since the Unix epoch.

@@ -67,8 +67,6 @@ pub struct NodeSummary<'a> {
     pub is_low_on_space: bool,
     /// See [`Node::awaited_nodes`](crate::store::Node::awaited_nodes).
     pub awaited: &'a [NodeId],
-    /// See [`Node::outdated_peers`](crate::store::Node::outdated_peers).
-    pub outdated_peers: &'a [NodeId],
 }
 
 /// The state of a cluster, pieced together from its nodes' reports.

@@ -31,7 +31,7 @@ impl Cluster {
         let mut attempts = 0;
         loop {
             let view = self.view();
-            let page = if scan.is_ordered(None)? {
+            let page = if scan.is_ordered() {
                 self.ordered_page(scan, &view).await
             } else {
                 self.token_order_page(scan, tokens, &view).await

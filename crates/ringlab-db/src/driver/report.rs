@@ -155,7 +155,6 @@ impl supervision::NodeReport for Report {
             is_disk_full: self.is_disk_full,
             is_low_on_space: self.details.is_low_on_space,
             awaited: &self.extended.awaited,
-            outdated_peers: &self.extended.outdated_peers,
         }
     }
 }

@@ -125,7 +125,6 @@ impl Reporter {
         record_possible_loss(node, &mut draft.extended);
         record_read_failure(node, &mut draft.extended);
         draft.extended.awaited = node.awaited_nodes();
-        draft.extended.outdated_peers = node.outdated_peers();
         let members = node
             .layout()
             .into_iter()

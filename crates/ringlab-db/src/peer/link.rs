@@ -12,7 +12,7 @@ use ringlab_wire::{
 use tokio::time::sleep;
 
 use super::outbound::{Session, into_response, unreachable_peer};
-use super::{Network, connected, lock};
+use super::{Network, lock};
 use crate::api_error::ApiResult;
 use crate::clock;
 
@@ -248,7 +248,7 @@ impl Lane {
                     *lock(&self.session) = Some(session.clone());
                     *lock(&self.error) = None;
                     self.has_had_session.store(true, Ordering::SeqCst);
-                    network.tell_node(connected(peer.id));
+                    network.tell_node(Input::PeerConnected(peer.id));
                     pause = REDIAL_MIN;
                     session.run(connection).await
                 }

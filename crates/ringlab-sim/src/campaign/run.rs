@@ -176,7 +176,6 @@ impl Trial {
             WorldOptions::DATA_CENTRE,
             START_TIME,
             seed,
-            self.startup.old_releases.clone(),
             self.disk_bytes(),
         );
         // About a third of the seeds. The modulus is odd so that they include every kind of trial.

@@ -19,7 +19,6 @@ use crate::campaign::fault::{Fault, NodeIndex};
 use crate::campaign::script::{Action, Choice, Script, Setup};
 use crate::campaign::workload::api::{ApiKey, Call, Quorums, Restart};
 use crate::campaign::workload::{HUGE_BYTES, Operation};
-use crate::world::cluster::Startup;
 use crate::world::disk::{LogLoss, ReadOutage};
 use crate::world::random::SimRng;
 
@@ -46,7 +45,6 @@ pub(super) const SIBLING_BYTES_LIMIT: u64 = HUGE_BYTES as u64 * 3 / 2;
 pub struct Trial {
     pub(super) seed: u64,
     pub(super) setup: Setup,
-    pub(super) startup: Startup,
     /// The number of zones that the nodes are spread over, or 0 for none.
     pub(super) zones: u32,
     /// Whether restores may be unflagged even if peers cannot notice them.
@@ -376,7 +374,6 @@ impl From<&Script> for Trial {
         Self {
             seed: script.seed,
             setup: script.setup.clone(),
-            startup: Startup::latest(),
             zones: 0,
             has_unsafe_restores: false,
             has_widespread_damage: false,

@@ -56,7 +56,6 @@ use self::held::Holding;
 use self::hosts::Host;
 pub(crate) use self::interceptor::Interceptor;
 pub use self::interceptor::Tampered;
-pub(crate) use self::startup::Startup;
 use self::tap::Tapped;
 use self::timers::Timers;
 use self::wall_clocks::WallClocks;
@@ -108,7 +107,6 @@ pub struct Cluster {
     world: WorldOptions,
     settings: Settings,
     store: LsmSettings,
-    startup: Startup,
     /// Boxed to keep entries small, because every input looks up its host.
     hosts: SortedMap<NodeId, Box<Host>>,
     /// Whether nodes keep running after their removal, so that tests can inspect them.

@@ -26,8 +26,6 @@ pub(crate) enum Fault {
     Wipe(NodeId),
     /// Stops a node's process, and deletes or truncates its logs.
     LoseLog(NodeId, LogLoss),
-    /// Stops a node and installs the latest release.
-    Upgrade(NodeId),
     Disk(NodeId, DiskFault),
     Clock(NodeId, ClockFault),
     /// Starts a network fault, in place of any with the same id.
@@ -88,7 +86,6 @@ impl Cluster {
             Fault::Restart(node) => return self.recover(node),
             Fault::Wipe(node) => self.wipe(node),
             Fault::LoseLog(node, loss) => self.lose_log(node, loss),
-            Fault::Upgrade(node) => self.upgrade(node),
             Fault::Disk(node, fault) => self.change_disk(node, fault),
             Fault::Clock(node, fault) => self.set_clock(node, |clock| match fault {
                 ClockFault::Jump(micros) => clock.jump(now, micros),

@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use super::cursor::CURSOR_MARK;
 use super::error::in_range;
-use super::{ApiError, ApiResult, Code, Object, Quorum, check_key};
+use super::{ApiError, ApiResult, Object, Quorum, check_key};
 use crate::sorted;
 use crate::store::protocol::layout::Placement;
 
@@ -144,20 +144,14 @@ impl Scan {
         self.limit.saturating_add(self.surplus)
     }
 
-    /// Returns whether to read the next page in byte order. `obstacle` is the reason that the store
-    /// cannot, if there is one. A scan keeps the order in which it began.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the scan needs an order that the store cannot give.
-    pub fn is_ordered(&self, obstacle: Option<&str>) -> ApiResult<bool> {
+    /// Returns whether to read the next page in byte order. A scan keeps the order in which it began.
+    #[must_use]
+    pub fn is_ordered(&self) -> bool {
         let began_ordered = self.cursor.as_ref().map(|at| at.starts_with(CURSOR_MARK));
-        match (self.order, began_ordered, obstacle) {
-            (Order::Stored, ..) | (Order::Preferred, Some(false), _) => Ok(false),
-            (.., None) => Ok(true),
-            (Order::Preferred, None, Some(_)) => Ok(false),
-            (.., Some(obstacle)) => Err(Code::Unsupported.error(obstacle)),
-        }
+        !matches!(
+            (self.order, began_ordered),
+            (Order::Stored, _) | (Order::Preferred, Some(false))
+        )
     }
 
     /// Returns whether a store that has to sort its keys must do so. Without bounds, it does only if

@@ -114,9 +114,6 @@ impl From<Refusal> for ApiError {
             Refusal::ConditionFailed => Code::PreconditionFailed.error(
                 "the key does not meet the condition").advise(Remedy::ReadAgain),
             Refusal::ConditionUnsupported => Code::Unsupported.error(refusal).advise(Remedy::OverlapQuorums),
-            Refusal::ExpiryUnsupported => {
-                Code::Unsupported.error(format!("{refusal}; upgrade every node, or omit the ttl"))
-            }
             // The client picks another coordinator, and the driver never repeats an ID.
             Refusal::NotInCluster | Refusal::RepeatedId => Code::Internal.error(refusal),
         }

@@ -94,20 +94,17 @@ fn a_counter_continues_from_its_newest_sibling() {
 
 #[test]
 fn a_listing_keeps_the_order_in_which_it_began() {
-    let is_ordered = |ordered, cursor: &str, obstacle| {
+    let is_ordered = |ordered, cursor: &str| {
         let listing = Listing::new(ListingArguments {
             ordered,
             cursor: Some(cursor.to_owned()),
             ..ListingArguments::default()
         });
-        listing.unwrap().scan().is_ordered(obstacle).ok()
+        listing.unwrap().scan().is_ordered()
     };
-    let older = Some("a node runs an older release");
-    assert_eq!(is_ordered(false, "", None), Some(true));
-    assert_eq!(is_ordered(false, "", older), Some(false));
-    assert_eq!(is_ordered(true, "", older), None);
-    assert_eq!(is_ordered(false, "8000000000000000", None), Some(false));
-    assert_eq!(is_ordered(false, "kYQ", older), None);
+    assert!(is_ordered(false, "") && is_ordered(true, ""));
+    assert!(is_ordered(false, "kYQ"));
+    assert!(!is_ordered(false, "8000000000000000"));
 }
 
 #[test]

@@ -76,12 +76,6 @@ impl Transfer {
         self.streams.is_empty()
     }
 
-    /// Iterates over the unacknowledged batches, with their targets.
-    pub(crate) fn in_flight(&self) -> impl Iterator<Item = (NodeId, &Batch)> {
-        let streams = self.streams.iter();
-        streams.filter_map(|(&target, stream)| Some((target, stream.in_flight.as_deref()?)))
-    }
-
     /// Handles `target`'s acknowledgement of a batch. Returns whether the next batch may be sent.
     pub(crate) fn handle_ack(&mut self, target: NodeId, number: u64, out: &mut Outbox<'_>) -> bool {
         let Some(stream) = self.streams.get_mut(&target) else {

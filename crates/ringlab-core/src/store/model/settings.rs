@@ -19,7 +19,6 @@ mod unit;
 use std::time::Duration;
 
 use crate::ring::{Replication, Spread};
-use crate::store::model::level::Level;
 use crate::store::model::quorum::QuorumConfig;
 
 pub use anti_entropy::{
@@ -250,18 +249,6 @@ impl Settings {
         limit(Setting::HintLifetime, Setting::TombstoneGrace, |grace| {
             grace.saturating_sub(1)
         })
-    }
-
-    /// Resets the settings that `level` lacks to their defaults, which are never encoded.
-    #[must_use]
-    pub fn for_level(mut self, level: Level) -> Self {
-        for setting in Setting::ALL
-            .into_iter()
-            .filter(|setting| setting.level() > level)
-        {
-            self.set(setting, setting.default());
-        }
-        self
     }
 }
 

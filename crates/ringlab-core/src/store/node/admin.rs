@@ -5,9 +5,7 @@
 
 use std::time::Duration;
 
-use crate::store::model::level::Level;
 use crate::store::model::quorum::QuorumConfig;
-use crate::store::model::settings::Setting;
 use crate::store::protocol::layout::{ChangeError, Layout, Step};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{AdminCommand, AdminError, AppendId, TimerId};
@@ -50,12 +48,8 @@ impl<D: Disk> Node<D> {
         let checked = self.check_command(&command);
         let Some(id) = id else {
             // Without an ID there is no reply. The component that carries out the command reports
-            // most refusals as events, but does not make these two checks.
-            let is_unsupported = matches!(
-                checked,
-                Err(AdminError::Unsupported { .. } | AdminError::RepairDisabled)
-            );
-            if !is_unsupported {
+            // most refusals as events, but does not make this check.
+            if checked != Err(AdminError::RepairDisabled) {
                 self.submit(command, out);
             }
             return;
@@ -127,15 +121,12 @@ impl<D: Disk> Node<D> {
     fn check_command(&self, command: &AdminCommand) -> Result<(), AdminError> {
         match command {
             AdminCommand::Configure(values) => {
-                values
-                    .iter()
-                    .try_for_each(|&(setting, _)| self.check_supported(setting))?;
                 self.settings().with(values)?;
             }
             AdminCommand::AcceptDataLoss if !self.has_loss_to_accept() => {
                 return Err(AdminError::NoDataLoss);
             }
-            AdminCommand::Repair if !self.settings.compares || self.level < Level::V2 => {
+            AdminCommand::Repair if !self.settings.compares => {
                 return Err(AdminError::RepairDisabled);
             }
             _ => {}
@@ -145,15 +136,6 @@ impl<D: Disk> Node<D> {
 
     fn has_loss_to_accept(&self) -> bool {
         !self.unrecoverable_ranges().is_empty() || self.possible_loss().is_some()
-    }
-
-    fn check_supported(&self, setting: Setting) -> Result<(), AdminError> {
-        let members = self.membership.members();
-        let is_older = |node: &&_| self.levels().agreed(**node) < setting.level();
-        match [self.id].iter().chain(&*members).find(is_older) {
-            Some(&node) => Err(AdminError::Unsupported { setting, node }),
-            None => Ok(()),
-        }
     }
 
     fn submit_tracked(

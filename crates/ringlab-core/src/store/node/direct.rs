@@ -70,7 +70,7 @@ impl Node<MemoryDisk> {
         request: &'a mut Request,
         node: impl Fn(NodeId) -> Option<&'n Self>,
     ) -> Option<DirectWrite<'a>> {
-        self.set_deadline(request, now).ok()?;
+        self.set_deadline(request, now);
         let request = &*request;
         let view = self.settled_view(self.expiry_clock(now))?;
         let key = request.command.key();

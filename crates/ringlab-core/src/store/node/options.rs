@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::store::model::level::Level;
 use crate::store::model::version::ClusterId;
 use crate::store::storage::disk::{Disk, DiskError};
 
@@ -31,8 +30,6 @@ pub struct StartOptions {
     /// Whether the disk is known to be an older copy. The node then resyncs its ranges from the
     /// other replicas before it serves them. Defaults to `false`.
     pub stale: bool,
-    /// The highest protocol level that the node uses. Defaults to [`Level::LATEST`].
-    pub level: Level,
     /// Whether to emit the events that follow each request from `RequestBegan` to `Finished`. A
     /// driver that ignores them saves their cost. Defaults to `true`.
     pub traces_requests: bool,
@@ -106,7 +103,6 @@ impl StartOptions {
             entropy,
             peers: Vec::new(),
             stale: false,
-            level: Level::LATEST,
             traces_requests: true,
         }
     }

@@ -1,7 +1,5 @@
 //! Connects a node to its [`Recovery`], and reports the state of its data.
 
-use crate::ring::NodeId;
-use crate::store::model::level::{Level, PeerLevels};
 use crate::store::protocol::Input;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::recovery::{Context, PossibleLoss, Recovery};
@@ -72,30 +70,17 @@ impl<D: Disk> Node<D> {
     }
 
     /// Returns what recoveries and removals may have lost, until an operator
-    /// [accepts it](crate::store::AdminCommand::AcceptDataLoss). Only nodes above level 2
-    /// tell each other.
+    /// [accepts it](crate::store::AdminCommand::AcceptDataLoss).
     #[must_use]
     pub const fn possible_loss(&self) -> Option<&PossibleLoss> {
         self.recovery.possible_loss()
     }
 
-    /// Returns the members that must be upgraded before this node can finish sending them its
-    /// records. Some of those records have a deadline, which the members' release cannot decode.
-    #[must_use]
-    pub fn outdated_peers(&self) -> Vec<NodeId> {
-        self.recovery
-            .outdated_peers(&self.membership, self.levels())
-    }
-
     /// Starts the node, after verifying its disk if it has run before.
     pub(super) fn verify_and_start(&mut self, out: &mut Outbox<'_>) {
         self.started_at = out.now;
+        // `with_recovery` starts the node when the verification ends.
         self.with_recovery(out, |recovery, cx, out| recovery.verify(cx, out));
-        // Level 1 has no checkpoints to verify. At later levels, `with_recovery` starts the node
-        // when the verification ends.
-        if self.level < Level::V2 {
-            self.start(out);
-        }
     }
 
     /// Lends the other components to recovery for one call. If that ends the verification, starts the node.
@@ -108,10 +93,7 @@ impl<D: Disk> Node<D> {
             id: self.id,
             unix_time: self.unix_time(out.now),
             expiry_clock: self.expiry_clock(out.now),
-            levels: PeerLevels {
-                own: self.level,
-                reported: &self.peer_levels,
-            },
+            reported_peers: &self.reported_peers,
             replica: &mut self.replica,
             membership: &mut self.membership,
         };

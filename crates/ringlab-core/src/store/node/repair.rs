@@ -12,7 +12,6 @@ use crate::ring::NodeId;
 use crate::sorted::{self, SortedMap, SortedSet};
 use crate::store::anti_entropy::sharing_peers;
 use crate::store::model::health::Health;
-use crate::store::model::level::Level;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Message, NodeState, TimerId};
 use crate::store::storage::disk::Disk;
@@ -84,7 +83,7 @@ impl Repair {
 }
 
 impl<D: Disk> Node<D> {
-    /// Returns the progress of repair. Only a node above level 1 repairs.
+    /// Returns the progress of repair.
     #[must_use]
     pub fn repair_status(&self) -> RepairStatus {
         let repair = &self.repair;
@@ -115,9 +114,8 @@ impl<D: Disk> Node<D> {
     /// Notes the replicas that did not acknowledge writes which this node coordinated.
     pub(super) fn note_missed_writes(&mut self, out: &mut Outbox<'_>) {
         while let Some(replica) = out.next_stale_replica() {
-            // A peer at level 1 could never acknowledge the report, and none repairs without
-            // anti-entropy.
-            if self.levels().may_share(replica, Level::V2) && self.settings.compares {
+            // No peer repairs without anti-entropy.
+            if self.settings.compares {
                 self.repair.missed_writes += 1;
                 let number = self.repair.missed_writes;
                 self.repair.stale_replicas.insert(replica, number);
@@ -182,7 +180,7 @@ impl<D: Disk> Node<D> {
 
     /// Records the end of an exchange, and starts the next one that is due.
     pub(super) fn continue_repair(&mut self, out: &mut Outbox<'_>) {
-        while self.level >= Level::V2 && !self.anti_entropy.is_busy() {
+        while !self.anti_entropy.is_busy() {
             let mut completed = self.anti_entropy.take_completed();
             if self.is_low_on_space() {
                 // Such a node drops the values that it receives, so the exchange must be repeated.
@@ -213,11 +211,8 @@ impl<D: Disk> Node<D> {
 
     fn report_missed_writes(&mut self, out: &mut Outbox<'_>) {
         let mut stale = std::mem::take(&mut self.repair.stale_replicas);
-        // A former member or a peer at level 1 never acknowledges, and would be sent reports
-        // forever.
-        stale.retain(|&replica, _| {
-            !self.membership.is_non_member(replica) && self.levels().may_share(replica, Level::V2)
-        });
+        // A former member never acknowledges, and would be sent reports forever.
+        stale.retain(|&replica, _| !self.membership.is_non_member(replica));
         for (&replica, &number) in &stale {
             out.send(replica, Message::MissedWrites { number });
         }

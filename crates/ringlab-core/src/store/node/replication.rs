@@ -5,7 +5,6 @@
 //! the message addresses it as an owner of the key.
 
 use crate::ring::NodeId;
-use crate::store::model::level::Level;
 use crate::store::model::pair::Key;
 use crate::store::model::settings::Merge;
 use crate::store::model::version::Siblings;
@@ -179,7 +178,7 @@ impl<D: Disk> Node<D> {
     /// erase it here, so the next run must use another actor. That is certain once the generation
     /// is durable.
     fn may_replicate_before_sync(&self) -> bool {
-        self.level >= Level::V3 && !self.replica.has_unsynced_state()
+        !self.replica.has_unsynced_state()
     }
 
     /// Makes the next dot's counter a timestamp under last-writer-wins, which ranks concurrent

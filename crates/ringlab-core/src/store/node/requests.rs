@@ -132,9 +132,7 @@ impl<D: Disk> Node<D> {
         mut request: Request,
         out: &mut Outbox<'_>,
     ) {
-        if let Err(refusal) = self.set_deadline(&mut request, out.now) {
-            return refuse(id, reply_to, refusal, out);
-        }
+        self.set_deadline(&mut request, out.now);
         let layout = match self.membership.layout() {
             Some(layout) if !self.is_departing(layout) => layout,
             _ => return refuse(id, reply_to, Refusal::NotInCluster, out),

@@ -10,7 +10,6 @@ use std::sync::Arc;
 use crate::ring::NodeId;
 use crate::store::membership::claimant::refuse;
 use crate::store::membership::poll::{AdminRequest, SettingsRequest};
-use crate::store::model::level::Level;
 use crate::store::model::settings::{
     AntiEntropy, Epoch, Settings, SettingsChange, VersionedSettings,
 };
@@ -117,11 +116,8 @@ impl<D: Disk> Node<D> {
     /// Passes the settings that it needs to the replica.
     pub(super) fn configure_replica(&mut self) {
         self.replica.configure(&self.settings);
-        // Level 1 has no message with which to refuse such a write.
-        if self.level >= Level::V2 {
-            self.replica
-                .limit_sibling_bytes(self.settings.sibling_bytes_max);
-        }
+        self.replica
+            .limit_sibling_bytes(self.settings.sibling_bytes_max);
     }
 
     pub(super) fn handle_broadcast_timeout(&mut self, out: &mut Outbox<'_>) {

@@ -7,7 +7,6 @@ use crate::ring::NodeId;
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
 use crate::store::anti_entropy::shared_ranges;
-use crate::store::model::level::Level;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::NodeState;
@@ -23,12 +22,6 @@ impl<D: Disk> Node<D> {
     #[must_use]
     pub const fn id(&self) -> NodeId {
         self.id
-    }
-
-    /// Returns the highest protocol level that this node uses.
-    #[must_use]
-    pub const fn level(&self) -> Level {
-        self.level
     }
 
     /// Returns an upper bound on the size of a stored key with its values. Deleting the largest

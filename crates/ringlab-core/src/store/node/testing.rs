@@ -1,5 +1,5 @@
 //! Starts and drives nodes for unit tests as the server does: with [`Node::create`],
-//! [`Node::recover`] and [`Node::step`], at the latest level.
+//! [`Node::recover`] and [`Node::step`].
 
 use std::time::Duration;
 

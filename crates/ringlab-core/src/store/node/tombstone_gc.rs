@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use crate::ring::NodeId;
-use crate::store::model::level::Level;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage};
@@ -105,9 +104,7 @@ impl<D: Disk> Node<D> {
         if !indices.is_empty() {
             // If this disk is ever rolled back to before now, the count shows that its values may
             // have been deleted without leaving a tombstone.
-            if self.level >= Level::V2 {
-                self.recovery.count_gc_check();
-            }
+            self.recovery.count_gc_check();
             // The reply waits for a sync, or a crash could undo the tombstone and bring the value
             // back.
             let reply = TombstoneGcMessage::Confirm { number, indices };

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::ring::NodeId;
-use crate::store::model::settings::{Setting, SettingError, SettingsChange};
+use crate::store::model::settings::{SettingError, SettingsChange};
 
 use super::layout::{ChangeError, MembershipChange};
 
@@ -48,18 +48,6 @@ pub enum AdminError {
     /// The settings are invalid.
     #[error(transparent)]
     Setting(#[from] SettingError),
-    /// A setting needs a higher protocol level than a member is known to have.
-    #[error(
-        "{setting} needs protocol level {}, but node {} is older or has not connected; start or \
-         upgrade it, then try again",
-        .setting.level(), .node.0
-    )]
-    Unsupported {
-        /// The setting.
-        setting: Setting,
-        /// The member.
-        node: NodeId,
-    },
     /// The node has neither unrecoverable ranges nor a possible loss.
     #[error("the node has no unrecoverable data")]
     NoDataLoss,

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::store::model::level::Level;
 
 use super::{AdminCommand, PeerMessage, Request, RequestId, Timer};
 
@@ -39,14 +38,10 @@ pub enum Input {
         /// The command.
         command: AdminCommand,
     },
-    /// Reports the level agreed with a peer. Until then, it is assumed to equal this node's.
-    PeerLevel {
-        /// The peer.
-        peer: NodeId,
-        /// The highest level that both sides support.
-        level: Level,
-    },
-    /// Reports a peer that has not been reached, and so may have any level.
+    /// Reports that a peer has connected. It may have restarted, so the node asks again what the peer
+    /// remembers of its checkpoints, which is how it detects that its own disk is an older copy.
+    PeerConnected(NodeId),
+    /// Reports a peer that the driver knows of, but has not reached.
     PeerUnreached(NodeId),
     /// Reports a peer's wall clock, so that one wrong clock cannot expire values early. Until then,
     /// it is assumed to equal this node's.

@@ -1,13 +1,12 @@
 //! The messages between nodes.
 //!
-//! The wire format identifies variants and fields by position. Append new variants, leave existing
-//! ones unchanged, and give each new one its level in `levels.rs`.
+//! The wire format identifies variants and fields by position. Append new variants, and leave existing
+//! ones unchanged. A new one needs a new protocol level in `ringlab-wire`, and must not be sent to older peers.
 //!
 //! A transfer batch shares preloaded rows by reference, so a browser holds five million keys once
 //! instead of once per replica. The `wire` feature makes messages serializable, without those rows.
 
 mod anti_entropy;
-mod levels;
 mod membership;
 mod probe;
 mod settings;

@@ -153,7 +153,4 @@ pub enum Refusal {
     /// one. The [`Sequencer`](crate::store::Sequencer) runs it again, alone.
     #[error("the coordinator cannot order concurrent writes to the key")]
     Unordered,
-    /// A member runs a release that cannot store deadlines.
-    #[error("a node runs a release without expiry")]
-    ExpiryUnsupported,
 }

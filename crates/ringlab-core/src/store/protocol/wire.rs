@@ -127,7 +127,7 @@ serde_as!(
 pub(super) mod written_value {
     use super::{Deserialize, Deserializer, Serialize, Serializer, Value};
 
-    /// Postcard encodes the first two variants like `Option<Value>`, which level 1 expects.
+    /// Postcard encodes the first two variants like `Option<Value>`, as the first wire format had it.
     #[derive(Serialize, Deserialize)]
     enum Written {
         Tombstone,

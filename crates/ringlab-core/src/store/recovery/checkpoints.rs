@@ -10,7 +10,6 @@ use std::time::Duration;
 use crate::ring::NodeId;
 use crate::sorted::{self, SortedMap, SortedSet};
 use crate::store::model::checkpoint::Checkpoint;
-use crate::store::model::level::Level;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Message, NodeState, TimerId};
 use crate::store::replica::journal::{CheckpointEntry, CheckpointState, Entry};
@@ -261,7 +260,7 @@ impl Recovery {
         }
     }
 
-    /// Takes a checkpoint if a restarted node has records and none yet, as after an upgrade from level 1.
+    /// Takes a checkpoint if a restarted node has records and none yet, as after an upgrade from 0.1.1.
     /// Peers could otherwise not notice a copy that lacks those records until the next write.
     pub(super) fn take_first_checkpoint(
         &mut self,
@@ -302,7 +301,7 @@ impl Recovery {
     }
 
     fn witnesses(&self, cx: &Context<'_, impl Disk>) -> Vec<NodeId> {
-        if cx.levels.own < Level::V2 || cx.membership.state() == NodeState::Removed {
+        if cx.membership.state() == NodeState::Removed {
             return Vec::new();
         }
         let mut witnesses = self.choose_witnesses(
@@ -323,7 +322,7 @@ impl Recovery {
     pub(super) fn unlisted_witnesses(&self, cx: &Context<'_, impl Disk>) -> Vec<NodeId> {
         let members = cx.membership.members();
         let configured = self.run.peers.iter();
-        let known = configured.copied().chain(cx.levels.peers());
+        let known = configured.chain(cx.reported_peers.iter()).copied();
         let is_unlisted =
             |peer: &NodeId| cx.membership.layout().is_some() && !members.contains(peer);
         let unlisted: SortedSet<_> = known.filter(is_unlisted).collect();
@@ -335,7 +334,7 @@ impl Recovery {
         mut peers: Vec<NodeId>,
         cx: &Context<'_, impl Disk>,
     ) -> Vec<NodeId> {
-        peers.retain(|&peer| peer != cx.id && cx.levels.may_share(peer, Level::V2));
+        peers.retain(|&peer| peer != cx.id);
         // Taking the ids that follow this node's spreads the work, and keeps the choice stable
         // across restarts.
         sorted::sort_by_key(&mut peers, |peer| peer.0.wrapping_sub(cx.id.0));

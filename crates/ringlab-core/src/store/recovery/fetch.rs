@@ -8,8 +8,6 @@ use std::sync::Arc;
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
 use crate::store::anti_entropy;
-use crate::store::membership::MembershipState;
-use crate::store::model::level::{Level, PeerLevels};
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::merkle::record_digest;
@@ -43,8 +41,7 @@ impl Recovery {
         out: &mut Outbox<'_>,
     ) {
         // A record in a table that awaits its salvage may be dropped with its block.
-        let may_compare =
-            cx.levels.agreed(source) >= Level::V3 && !cx.replica.has_files_to_salvage();
+        let may_compare = !cx.replica.has_files_to_salvage();
         // An empty reply would not say whether the source has the same records or none.
         let needs_records =
             self.is_first_of_two_passes(cx) && !cx.replica.unexamined(&tokens).is_empty();
@@ -86,10 +83,6 @@ impl Recovery {
         if until.is_none() && known.is_some_and(|known| known.digest == page_digest(&records)) {
             records = Arc::default();
         }
-        // The peer cannot decode this reply, so its resync stalls. The status reports why.
-        if !cx.levels.may_share(from, Level::V2) && has_deadline(&records) {
-            self.unserved_peers.insert(from);
-        }
         let until = until.or(limit);
         let page = page_tokens(tokens, until);
         let lost = page.intersection(cx.replica.damage().ranges());
@@ -104,22 +97,6 @@ impl Recovery {
             until,
         };
         out.send(from, Message::AntiEntropy(fetched));
-    }
-
-    /// Returns the members whose resync or transfer cannot finish, because this node has records
-    /// with a deadline for them, and their release cannot decode those.
-    pub(crate) fn outdated_peers(
-        &self,
-        membership: &MembershipState,
-        levels: PeerLevels<'_>,
-    ) -> Vec<NodeId> {
-        let batches = membership.batches_in_flight();
-        let targets = batches.filter_map(|(to, batch)| has_deadline(&batch.cells).then_some(to));
-        let mut peers = self.unserved_peers.clone();
-        peers.extend(targets);
-        let is_outdated =
-            |peer: &NodeId| !levels.may_share(*peer, Level::V2) && !membership.is_non_member(*peer);
-        peers.into_iter().filter(is_outdated).collect()
     }
 }
 
@@ -138,10 +115,4 @@ fn page_digest(records: &[(Key, Siblings)]) -> u64 {
         .iter()
         .map(|(key, record)| record_digest(key, record));
     digests.fold(records.len() as u64, u64::wrapping_add)
-}
-
-fn has_deadline(records: &[(Key, Siblings)]) -> bool {
-    records
-        .iter()
-        .any(|(_, record)| record.next_expiry().is_some())
 }

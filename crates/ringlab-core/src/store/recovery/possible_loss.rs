@@ -9,7 +9,6 @@ use std::time::Duration;
 use crate::ring::NodeId;
 use crate::ring::hash::token;
 use crate::sorted::SortedSet;
-use crate::store::model::level::Level;
 use crate::store::protocol::layout::{Layout, PossibleDataLoss, Step};
 use crate::store::protocol::loss_log::LossLog;
 use crate::store::protocol::outbox::Outbox;
@@ -194,13 +193,8 @@ impl Recovery {
     }
 
     /// Sends an open report to a peer that has connected. It may be new, or have lost its disk.
-    pub(crate) fn share_possible_loss(
-        &self,
-        peer: NodeId,
-        cx: &Context<'_, impl Disk>,
-        out: &mut Outbox<'_>,
-    ) {
-        if self.possible_loss().is_some() && cx.levels.may_share(peer, Level::V3) {
+    pub(crate) fn share_possible_loss(&self, peer: NodeId, out: &mut Outbox<'_>) {
+        if self.possible_loss().is_some() {
             self.send_loss_log(peer, false, out);
         }
     }
@@ -249,13 +243,10 @@ impl Recovery {
         out.send(to, Message::LossLog { log, is_reply });
     }
 
-    /// Returns the other members that can keep the log.
+    /// Returns the other members.
     fn loss_peers(&self, cx: &Context<'_, impl Disk>) -> Vec<NodeId> {
         let mut peers = cx.membership.members().to_vec();
-        peers.retain(|&peer| {
-            let is_peer = peer != cx.id && !cx.membership.is_non_member(peer);
-            is_peer && cx.levels.may_share(peer, Level::V3)
-        });
+        peers.retain(|&peer| peer != cx.id && !cx.membership.is_non_member(peer));
         peers
     }
 

@@ -26,7 +26,6 @@ use crate::store::membership::ownership::{
     held_ranges, hold_preloaded, owned_ranges, retain_ranges,
 };
 use crate::store::membership::recovery::schedule_resync;
-use crate::store::model::level::Level;
 use crate::store::protocol::layout::{Layout, Placement, Stage, Step};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{AntiEntropyMessage, MembershipMessage, NodeState, TimerId};
@@ -345,7 +344,7 @@ impl Recovery {
             .sources
             .retain(|source| !source.tokens.is_empty());
         let is_source_finished = until.is_none() && !self.resync.is_awaiting(from);
-        if cx.levels.own < Level::V3 || is_source_finished {
+        if is_source_finished {
             return self.fetch_next(cx, out);
         }
         self.fetch_in_lanes(from, cx, out);

@@ -6,7 +6,6 @@
 use std::time::Duration;
 
 use crate::store::model::checkpoint::Checkpoint;
-use crate::store::model::level::Level;
 use crate::store::protocol::layout::{Layout, Stage, Step};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Input, Message, PeerMessage, Timer, TimerId};
@@ -58,9 +57,6 @@ impl Recovery {
             // The journal does not say when that happened, so it may have been during this change.
             let change = cx.membership.layout().and_then(Layout::change);
             self.restored_version = change.map(|change| change.version);
-        }
-        if cx.levels.own < Level::V2 {
-            return;
         }
         self.state = State::Verifying(Verification {
             began: out.now,
@@ -258,7 +254,7 @@ fn has_values(replica: &Replica<impl Disk>) -> bool {
 const fn is_part_of_verification(input: &Input) -> bool {
     matches!(
         input,
-        Input::PeerLevel { .. }
+        Input::PeerConnected(_)
             | Input::PeerUnreached(_)
             | Input::PeerClock { .. }
             | Input::Timer(Timer(TimerId::Checkpoint))

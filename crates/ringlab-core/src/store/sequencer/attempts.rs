@@ -23,7 +23,7 @@ const ROUNDS_MAX: u8 = 16;
 ///
 /// Each [`Client`](crate::store::Client) has one, and makes the calls on the sequencer for it.
 ///
-/// All nodes must be in the driver's process, and at [level 4](crate::store::Level::V4) or above.
+/// All nodes must be in the driver's process.
 #[derive(Clone, Debug)]
 pub struct Attempt {
     request: Request,

@@ -14,7 +14,6 @@ pub struct LocalReport<'a, D> {
     is_running: bool,
     possibly_lost: RangeSet,
     awaited: Vec<NodeId>,
-    outdated_peers: Vec<NodeId>,
 }
 
 impl<'a, D: Disk> LocalReport<'a, D> {
@@ -27,7 +26,6 @@ impl<'a, D: Disk> LocalReport<'a, D> {
             is_running,
             possibly_lost: loss.map(|loss| loss.ranges.clone()).unwrap_or_default(),
             awaited: node.awaited_nodes(),
-            outdated_peers: node.outdated_peers(),
         }
     }
 
@@ -39,7 +37,6 @@ impl<'a, D: Disk> LocalReport<'a, D> {
             is_running,
             possibly_lost: RangeSet::default(),
             awaited: Vec::new(),
-            outdated_peers: Vec::new(),
         };
         report.summary().fitness()
     }
@@ -64,7 +61,6 @@ impl<D: Disk> NodeReport for LocalReport<'_, D> {
             is_disk_full: node.is_disk_full(),
             is_low_on_space: node.is_low_on_space(),
             awaited: &self.awaited,
-            outdated_peers: &self.outdated_peers,
         }
     }
 }

@@ -2,8 +2,7 @@
 
 use crate::ring::NodeId;
 use crate::store::api::{ApiError, Remedy, Surface};
-use crate::store::node::held_ranges;
-use crate::store::protocol::layout::{Change, ChangeError, Layout, Step};
+use crate::store::protocol::layout::{ChangeError, Layout, Step};
 use crate::store::storage::RangeSet;
 
 use super::{ClusterState, NodeReport, NodeSummary};
@@ -25,8 +24,6 @@ pub enum Problem {
     Unrecoverable,
     /// The node refuses puts, to keep room for deletes.
     LowOnSpace,
-    /// The node's release cannot store some records that it needs.
-    Outdated,
     /// The node is restoring data from the other replicas.
     Refilling,
 }
@@ -61,9 +58,6 @@ impl Problem {
                 "low on disk space, so it refuses puts; delete keys, enlarge the disk, or move away \
                  any files that it has set aside"
             }
-            Self::Outdated => {
-                "its release cannot store the values with a ttl that it needs; upgrade it"
-            }
             Self::Refilling => {
                 "restoring damaged or missing data, which needs all other replicas to be up"
             }
@@ -86,7 +80,6 @@ impl<R: NodeReport> ClusterState<R> {
             (self.is_all_empty(), Problem::AllEmpty),
             (!node.unrecoverable.is_empty(), Problem::Unrecoverable),
             (node.is_low_on_space, Problem::LowOnSpace),
-            (self.is_outdated(id), Problem::Outdated),
             (!node.incomplete.is_empty(), Problem::Refilling),
         ];
         problems
@@ -120,9 +113,8 @@ impl<R: NodeReport> ClusterState<R> {
         let stage = self.layout.stage();
         let keeps_up = |id: NodeId, node: NodeSummary<'_>| {
             let lacks_space = node.is_low_on_space && change.targets.contains(&id);
-            let lacks_upgrade = self.is_outdated(id) && self.gains_ranges(change, id);
             // Data moves only at the `Announced` step.
-            let cannot_receive = stage.step == Step::Announced && (lacks_space || lacks_upgrade);
+            let cannot_receive = stage.step == Step::Announced && lacks_space;
             let has_reached_step = node.layout.map(Layout::stage) >= Some(stage);
             let is_intact = node.incomplete.is_empty() && self.unreadable(id).is_none();
             has_reached_step && is_intact && !node.is_disk_full && !cannot_receive
@@ -182,18 +174,5 @@ impl<R: NodeReport> ClusterState<R> {
             true => self.reports.keys().all(is_wiped),
             false => members.keys().all(is_wiped),
         }
-    }
-
-    fn is_outdated(&self, id: NodeId) -> bool {
-        self.all_running()
-            .any(|(_, node)| node.outdated_peers.contains(&id))
-    }
-
-    fn gains_ranges(&self, change: &Change, id: NodeId) -> bool {
-        let [before, after] = [self.layout.last_settled().1, &change.after].map(|placement| {
-            let mut owners = held_ranges(&placement.ring, placement.sizes.replication);
-            owners.remove(&id).unwrap_or_default()
-        });
-        !after.difference(&before).is_empty()
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::protocol::layout::{ChangeError, MembershipChange, Step};
-use ringlab_core::store::{AdminCommand, AdminError, Level};
+use ringlab_core::store::{AdminCommand, AdminError};
 
 use super::cluster::Cluster;
 
@@ -25,7 +25,7 @@ fn set(setting: Setting, value: u64) -> AdminCommand {
 fn a_change_is_on_disk_when_it_is_confirmed_and_the_next_one_waits_for_it() {
     let mut cluster = Cluster::new(5);
     assert_eq!(cluster.admin(2, remove(4)), Ok(()));
-    cluster.restart(2, Level::LATEST);
+    cluster.restart(2);
     assert_eq!(cluster.node(2).layout().unwrap().stage().version, 2);
     assert_eq!(cluster.admin(2, remove(3)), Ok(()));
     cluster.run_for(Duration::from_secs(5));
@@ -77,21 +77,15 @@ fn a_blocked_change_can_be_aborted() {
 }
 
 #[test]
-fn a_later_setting_needs_every_member_at_its_level_and_survives_restarts() {
-    let mut cluster = Cluster::with_levels(&[Level::V1, Level::V2, Level::V2]);
+fn changed_settings_survive_restarts() {
+    let mut cluster = Cluster::new(3);
     let setting = Setting::SiblingBytesMax;
-    let unsupported = AdminError::Unsupported {
-        setting,
-        node: NodeId(0),
-    };
-    assert_eq!(cluster.admin(1, set(setting, 99)), Err(unsupported));
     assert_eq!(cluster.admin(1, set(Setting::SiblingsMax, 7)), Ok(()));
     assert_eq!(cluster.admin(1, set(Setting::W, 3)), Ok(()));
-    cluster.restart(0, Level::V2);
     assert_eq!(cluster.admin(1, set(setting, 99)), Ok(()));
     cluster.run_for(Duration::from_secs(5));
     for id in 0..3 {
-        cluster.restart(id, Level::V2);
+        cluster.restart(id);
         let settings = cluster.node(id).settings();
         let values = [setting, Setting::SiblingsMax, Setting::W].map(|p| settings.get(p));
         assert_eq!(values, [99, 7, 3]);

@@ -16,7 +16,7 @@ use ringlab_core::store::protocol::contents::{AntiEntropyMessage, Message};
 use ringlab_core::store::protocol::layout::{Layout, MembershipChange};
 use ringlab_core::store::storage::disk::MemoryDisk;
 use ringlab_core::store::{
-    AdminCommand, AdminError, Effect, Event, Input, Level, Node, Outcome, Request, RequestId, Timer,
+    AdminCommand, AdminError, Effect, Event, Input, Node, Outcome, Request, RequestId, Timer,
 };
 use ringlab_core::time::Instant;
 
@@ -104,22 +104,18 @@ pub(super) fn put(name: &str, value: &str) -> Request {
 
 impl Cluster {
     pub(super) fn new(size: usize) -> Self {
-        Self::with_levels(&vec![Level::LATEST; size])
-    }
-
-    pub(super) fn with_levels(levels: &[Level]) -> Self {
-        let ids = 0..levels.len() as u32;
+        let ids = 0..size as u32;
         let ring = Arc::new(Ring::with_nodes(8, ids.clone().map(spec)).unwrap());
         let mut cluster = Self {
             driver: Driver::default(),
             disks: ids.clone().map(|_| SharedDisk::default()).collect(),
         };
-        let create = |(id, &level)| {
+        let create = |id| {
             let layout = Layout::settled(1, ring.clone(), SETTINGS.quorum_config());
-            let (options, resources) = cluster.startup(id, level);
+            let (options, resources) = cluster.startup(id);
             Node::create(&options, SETTINGS, layout, resources).unwrap()
         };
-        let nodes: Vec<_> = ids.zip(levels).map(create).collect();
+        let nodes: Vec<_> = ids.map(create).collect();
         cluster.driver.start(nodes);
         cluster.run_for(Duration::from_millis(100));
         cluster
@@ -129,18 +125,18 @@ impl Cluster {
         &self.driver.nodes()[&NodeId(id)]
     }
 
-    /// Restarts a node from its disk, at `level`.
-    pub(super) fn restart(&mut self, id: u32, level: Level) {
-        let (options, resources) = self.startup(id, level);
+    /// Restarts a node from its disk.
+    pub(super) fn restart(&mut self, id: u32) {
+        let (options, resources) = self.startup(id);
         let node = Node::recover(&options, SETTINGS, resources).unwrap();
         self.driver.start([node]);
     }
 
     /// Starts a node with an empty disk, and returns the command that adds it.
-    pub(super) fn start_joiner(&mut self, level: Level) -> AdminCommand {
+    pub(super) fn start_joiner(&mut self) -> AdminCommand {
         let id = self.disks.len() as u32;
         self.disks.push(SharedDisk::default());
-        self.restart(id, level);
+        self.restart(id);
         AdminCommand::Change(Arc::new(MembershipChange {
             add: vec![spec(id)],
             ..MembershipChange::default()
@@ -183,7 +179,7 @@ impl Cluster {
     /// Replaces a node's disk with `snapshot` and restarts it, without setting `StartOptions::stale`.
     pub(super) fn restore(&mut self, id: u32, snapshot: &MemoryDisk) {
         self.disks[id as usize].replace(snapshot.clone());
-        self.restart(id, Level::LATEST);
+        self.restart(id);
     }
 
     /// Returns the number of values of a key on one node.
@@ -288,9 +284,8 @@ impl Cluster {
         RequestId { number, leg: 0 }
     }
 
-    fn startup(&mut self, id: u32, level: Level) -> (StartOptions, NodeResources<SharedDisk>) {
+    fn startup(&mut self, id: u32) -> (StartOptions, NodeResources<SharedDisk>) {
         let mut options = self.driver.start_options(NodeId(id));
-        options.level = level;
         options.peers = (0..self.disks.len() as u32).map(NodeId).collect();
         (options, NodeResources::new(self.disks[id as usize].clone()))
     }

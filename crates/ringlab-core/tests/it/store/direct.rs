@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::Request;
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::storage::disk::MemoryDisk;
-use ringlab_core::store::{Level, Request};
 use ringlab_core::time::Instant;
 
 use super::cluster::{Cluster, key, put};
@@ -64,7 +64,7 @@ fn it_reads_a_table_only_from_the_cache() {
     let (mut cluster, last) = with_value();
     let stage = cluster.node(last).layout().unwrap().stage();
     // A start flushes the log to a table.
-    cluster.restart(last, Level::LATEST);
+    cluster.restart(last);
     cluster.run_for(10 * SECOND);
     assert_eq!(cluster.node(last).record_at_once(&key("k"), stage), None);
     cluster.values(last, "k");
@@ -81,7 +81,7 @@ fn it_gives_up_during_a_refill_and_a_membership_change() {
     cluster.run_for(30 * SECOND);
     assert_eq!(read_directly(&cluster).as_deref(), Some("1"));
 
-    let join = cluster.start_joiner(Level::LATEST);
+    let join = cluster.start_joiner();
     cluster.stalled.insert(3);
     assert_eq!(cluster.admin(0, join), Ok(()));
     cluster.run_for(SECOND);

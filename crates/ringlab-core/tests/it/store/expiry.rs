@@ -5,7 +5,7 @@ use std::time::Duration;
 use ringlab_core::store::model::pair::Value;
 use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::model::version::{Dot, Siblings, VersionVector};
-use ringlab_core::store::{AdminCommand, Level, Outcome, Refusal, Request};
+use ringlab_core::store::{AdminCommand, Request};
 
 use super::cluster::{Cluster, key, put};
 
@@ -24,7 +24,7 @@ fn session(value: &str) -> Request {
 fn a_value_is_read_until_its_deadline_across_restarts() {
     let mut cluster = Cluster::new(5);
     cluster.request(0, session("ada"));
-    (0..5).for_each(|node| cluster.restart(node, Level::LATEST));
+    (0..5).for_each(|node| cluster.restart(node));
     cluster.run_for(TTL - MILLISECOND);
     assert_eq!(cluster.values(1, "session"), ["ada"]);
     cluster.run_for(MILLISECOND);
@@ -134,34 +134,6 @@ fn no_value_is_dropped_until_most_clocks_are_known() {
     (0..2).for_each(|id| cluster.report_clock(id, Some(Duration::ZERO)));
     cluster.run_for(SCAN);
     assert_eq!([0, 1, 2].map(|id| cluster.copies(id, "session")), [0; 3]);
-}
-
-#[test]
-fn a_deadline_is_refused_while_a_member_runs_an_older_release() {
-    let mut cluster = Cluster::with_levels(&[Level::V2, Level::V2, Level::V1]);
-    let refused = Outcome::Refused(Refusal::ExpiryUnsupported);
-    assert_eq!(cluster.request(0, session("ada")), refused);
-    cluster.restart(2, Level::V2);
-    assert!(matches!(
-        cluster.request(0, session("ada")),
-        Outcome::Stored(_)
-    ));
-}
-
-#[test]
-fn an_older_release_that_was_unreachable_is_sent_no_deadline() {
-    let mut cluster = Cluster::with_levels(&[Level::V2, Level::V2, Level::V1]);
-    cluster.isolated.insert(2);
-    cluster.restart(0, Level::V2);
-    cluster.run_for(TTL);
-    let request = put("session", "ada").with_ttl(10 * SCAN);
-    assert!(matches!(cluster.request(0, request), Outcome::Stored(_)));
-    cluster.isolated.clear();
-    cluster.run_for(SCAN);
-    assert_eq!(cluster.values(0, "session"), ["ada"]);
-    assert_eq!(cluster.copies(2, "session"), 0);
-    let outcome = cluster.request(2, Request::get(key("session")));
-    assert!(matches!(outcome, Outcome::QuorumUnreachable { .. }));
 }
 
 #[test]

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::AdminCommand;
 use ringlab_core::store::protocol::NodeState;
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::{AdminCommand, Level};
 
 use super::cluster::Cluster;
 
@@ -23,7 +23,7 @@ fn assert_ends_without_node_3(mut cluster: Cluster, restarts_leader: bool) {
     cluster.run_for(Duration::ZERO);
     assert!(!is_settled(&cluster, 0));
     if restarts_leader {
-        cluster.restart(0, Level::LATEST);
+        cluster.restart(0);
     }
     cluster.run_for(PATIENCE);
     assert!((0..3).all(|id| is_settled(&cluster, id)));
@@ -36,7 +36,7 @@ fn assert_ends_without_node_3(mut cluster: Cluster, restarts_leader: bool) {
 fn a_rollback_ends_without_the_joiner() {
     for restarts_leader in [false, true] {
         let mut cluster = Cluster::new(3);
-        let join = cluster.start_joiner(Level::LATEST);
+        let join = cluster.start_joiner();
         cluster.isolated.insert(3);
         cluster.admin(0, join).unwrap();
         cluster.run_for(Duration::ZERO);

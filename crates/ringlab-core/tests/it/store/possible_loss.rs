@@ -8,7 +8,7 @@ use ringlab_core::store::model::quorum::QuorumConfig;
 use ringlab_core::store::model::settings::{Setting, Settings};
 use ringlab_core::store::protocol::layout::MembershipChange;
 use ringlab_core::store::storage::disk::{Disk, MemoryDisk};
-use ringlab_core::store::{AdminCommand, AdminError, Level, Outcome, Request};
+use ringlab_core::store::{AdminCommand, AdminError, Outcome, Request};
 
 use super::cluster::{Cluster, key, put};
 
@@ -30,7 +30,7 @@ fn damaged_cluster(damage: [Damage; 3]) -> (Cluster, [(&'static str, &'static [&
     cluster.write(0, put("purged", "v"));
     cluster.write(0, put("deleted", "v"));
     // A restart moves the log into a table.
-    (0..3).for_each(|id| cluster.restart(id, Level::LATEST));
+    (0..3).for_each(|id| cluster.restart(id));
     cluster.run_for(SECOND);
     let snapshots = [0, 1, 2].map(|id| cluster.snapshot(id));
     cluster.write(0, Request::delete(key("purged")));
@@ -180,7 +180,7 @@ fn the_report_survives_restarts_and_wipes_until_it_is_accepted() {
     assert_eq!(cluster.values(0, "late"), [""; 0]);
     let loss = cluster.node(0).possible_loss().cloned().unwrap();
     for id in 0..3 {
-        cluster.restart(id, Level::LATEST);
+        cluster.restart(id);
         assert_eq!(cluster.node(id).possible_loss(), Some(&loss));
         cluster.restore(id, &MemoryDisk::default());
         cluster.run_for(10 * SECOND);
@@ -190,7 +190,7 @@ fn the_report_survives_restarts_and_wipes_until_it_is_accepted() {
     // Node 2 misses the acceptance, and must not bring the warning back.
     cluster.isolated.insert(2);
     assert_eq!(cluster.admin(0, AdminCommand::AcceptDataLoss), Ok(()));
-    (0..2).for_each(|id| cluster.restart(id, Level::LATEST));
+    (0..2).for_each(|id| cluster.restart(id));
     assert_eq!(reporters(&cluster), [2]);
     cluster.isolated.clear();
     cluster.run_for(5 * SECOND);
@@ -207,7 +207,7 @@ fn the_file_has_a_fixed_format_and_a_corrupt_one_covers_everything() {
             disk.create("possible-loss").unwrap();
             disk.append("possible-loss", text.as_bytes()).unwrap();
         });
-        cluster.restart(0, Level::LATEST);
+        cluster.restart(0);
         cluster.node(0).possible_loss().unwrap().clone()
     };
     let lines = "closed 2a\nopen 7f before 1800000000 ranges 10-ff\n";

@@ -5,7 +5,7 @@ use std::time::Duration;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::storage::disk::Disk;
-use ringlab_core::store::{AdminCommand, AdminError, Level, Outcome};
+use ringlab_core::store::{AdminCommand, AdminError, Outcome};
 
 use super::cluster::{Cluster, put};
 
@@ -24,14 +24,16 @@ fn copies(cluster: &Cluster, nodes: u32) -> u64 {
 }
 
 #[test]
-fn restarted_node_catches_up_even_from_older_peers() {
-    let mut cluster = Cluster::with_levels(&[Level::V1, Level::V1, Level::LATEST]);
+fn restarted_node_catches_up_at_once() {
+    let mut cluster = Cluster::new(3);
     cluster.isolated.insert(2);
     write_all(&mut cluster, 0);
-    cluster.isolated.clear();
+    // The coordinator forgets that the node missed its writes.
+    cluster.restart(0);
     cluster.run_for(5 * SECOND);
+    cluster.isolated.clear();
     assert_eq!(cluster.node(2).load().keys, 0);
-    cluster.restart(2, Level::LATEST);
+    cluster.restart(2);
     cluster.run_for(SECOND);
     assert_eq!(cluster.node(2).load().keys, KEYS);
 }
@@ -90,7 +92,7 @@ fn repair_needs_anti_entropy() {
 fn repair_corrupt_table(nodes: usize, offset: fn(usize) -> usize) -> Cluster {
     let mut cluster = Cluster::new(nodes);
     write_all(&mut cluster, 0);
-    cluster.restart(0, Level::LATEST);
+    cluster.restart(0);
     cluster.run_for(10 * SECOND);
     cluster.edit_disk(0, |disk| {
         let names = disk.list().unwrap();
@@ -125,7 +127,7 @@ fn repair_restores_a_corrupt_block_or_shows_that_it_cannot() {
 #[test]
 fn repair_rewrites_a_corrupt_footer_without_another_replica() {
     let mut cluster = repair_corrupt_table(1, |length| length - 1);
-    cluster.restart(0, Level::LATEST);
+    cluster.restart(0);
     assert!(cluster.node(0).is_storage_healthy());
     assert_eq!(cluster.node(0).load().keys, KEYS);
 }

@@ -2,7 +2,7 @@
 
 use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::protocol::Options;
-use ringlab_core::store::{AdminCommand, Level, Outcome, Refusal, Request};
+use ringlab_core::store::{AdminCommand, Outcome, Refusal, Request};
 
 use super::cluster::{Cluster, key, put};
 
@@ -56,39 +56,9 @@ fn siblings_are_limited_in_bytes_but_can_always_be_resolved() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn a_level_1_coordinator_understands_that_siblings_are_too_large() {
-    let mut cluster = Cluster::with_levels(&[Level::V1, Level::V2, Level::V2, Level::V2]);
-    let is_elsewhere = |name: &String| !cluster.replicas(name).contains(&0);
-    let name = (0..)
-        .map(|number| format!("key-{number}"))
-        .find(is_elsewhere)
-        .unwrap();
-    let value = "x".repeat(1 << 20);
-    for _ in 0..8 {
-        assert!(matches!(
-            cluster.request(0, put(&name, &value)),
-            Outcome::Stored(_)
-        ));
-    }
-    let refusal = Refusal::TooManySiblings {
-        siblings: 9,
-        limit: 8,
-    };
-    assert_eq!(
-        cluster.request(0, put(&name, &value)),
-        Outcome::Refused(refusal)
-    );
-}
-
-#[test]
 fn a_coordinator_replicates_before_its_own_sync_but_does_not_count_itself() {
-    for (level, w, is_stored) in [
-        (Level::V3, 2, true),
-        (Level::V3, 3, false),
-        (Level::V2, 2, false),
-    ] {
-        let mut cluster = Cluster::with_levels(&[level; 3]);
+    for (w, is_stored) in [(2, true), (3, false)] {
+        let mut cluster = Cluster::new(3);
         cluster.stalled.insert(0);
         let options = Options {
             w: Some(w),
@@ -109,7 +79,7 @@ fn a_dot_that_its_issuer_lost_in_a_crash_is_not_reused() {
     cluster.stalled.insert(0);
     cluster.write(0, put("cart", "tea"));
     cluster.stalled.clear();
-    cluster.restart(0, Level::LATEST);
+    cluster.restart(0);
     assert_eq!(cluster.copies(0, "cart"), 0);
     cluster.request(0, put("cart", "jam"));
     assert_eq!(cluster.values(1, "cart"), ["jam", "tea"]);

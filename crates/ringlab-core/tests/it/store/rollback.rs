@@ -8,7 +8,7 @@ use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::offline::{OfflineScan, Source};
 use ringlab_core::store::protocol::Options;
 use ringlab_core::store::storage::disk::MemoryDisk;
-use ringlab_core::store::{Level, Outcome, Request};
+use ringlab_core::store::{Outcome, Request};
 
 use super::cluster::{Cluster, key, put};
 
@@ -101,14 +101,14 @@ fn is_noticed_once_a_witness_returns_however_far_the_node_has_got() {
     for _ in 0..3 {
         cluster.write(2, put("later", "v"));
         cluster.run_for(SECOND);
-        cluster.restart(2, Level::LATEST);
+        cluster.restart(2);
     }
     cluster.run_for(3 * SECOND);
     assert_eq!(cluster.resyncs, [0_u32; 0], "only node 0 knows");
 
     // Witnesses remember across restarts.
     cluster.isolated.clear();
-    cluster.restart(0, Level::LATEST);
+    cluster.restart(0);
     cluster.run_for(SECOND);
     assert_eq!(cluster.resyncs, [2]);
     assert_eq!(cluster.copies(2, "forgotten"), 1);
@@ -125,7 +125,7 @@ fn each_restore_of_one_copy_causes_one_resync() {
         cluster.run_for(SECOND);
         cluster.restore(0, &snapshot);
         cluster.run_for(SECOND);
-        cluster.restart(0, Level::LATEST);
+        cluster.restart(0);
         cluster.run_for(SECOND);
         assert_eq!(cluster.resyncs, vec![0; round]);
     }
@@ -139,7 +139,7 @@ fn ordinary_restarts_cause_no_resync() {
     // Node 1 misses more runs than node 2 remembers.
     cluster.isolated.insert(1);
     for _ in 0..40 {
-        cluster.restart(2, Level::LATEST);
+        cluster.restart(2);
         cluster.write(2, put("key", "v"));
         cluster.run_for(SECOND);
     }
@@ -149,15 +149,15 @@ fn ordinary_restarts_cause_no_resync() {
 }
 
 #[test]
-fn waits_only_for_witnesses_that_can_answer() {
-    let mut cluster = Cluster::with_levels(&[Level::V1, Level::LATEST, Level::LATEST]);
-    cluster.restart(2, Level::LATEST);
+fn waits_two_seconds_at_most_for_a_silent_witness() {
+    let mut cluster = Cluster::new(3);
+    cluster.restart(2);
     assert!(cluster.node(2).is_verifying());
     cluster.run_for(Duration::ZERO);
     assert!(!cluster.node(2).is_verifying());
 
     cluster.isolated.insert(1);
-    cluster.restart(2, Level::LATEST);
+    cluster.restart(2);
     cluster.run_for(SECOND);
     assert!(cluster.node(2).is_verifying());
     cluster.run_for(SECOND);
@@ -174,7 +174,7 @@ fn grown_cluster() -> (Cluster, MemoryDisk) {
     cluster.run_for(SECOND);
     let snapshot = cluster.snapshot(0);
     for _ in 0..2 {
-        let join = cluster.start_joiner(Level::LATEST);
+        let join = cluster.start_joiner();
         cluster.admin(0, join).unwrap();
         cluster.run_for(SECOND);
     }
@@ -251,7 +251,7 @@ fn a_copy_sets_aside_the_ranges_that_it_no_longer_owns() {
     cluster.run_for(SECOND);
     let snapshot = cluster.snapshot(0);
     for _ in 0..2 {
-        let join = cluster.start_joiner(Level::LATEST);
+        let join = cluster.start_joiner();
         cluster.admin(0, join).unwrap();
         cluster.run_for(5 * SECOND);
     }

@@ -5,7 +5,8 @@ use std::{env, fs};
 use super::*;
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/settings.md");
-const HEADER: &str = "| Name | Default | Allowed | Level | Meaning | Source of the default |\n|---|---|---|---|---|---|\n";
+const HEADER: &str =
+    "| Name | Default | Allowed | Meaning | Source of the default |\n|---|---|---|---|---|\n";
 
 #[test]
 fn the_manual_lists_every_setting() {
@@ -19,9 +20,8 @@ fn the_manual_lists_every_setting() {
             description,
             ..
         } = entry(setting, &Settings::default());
-        let (level, source) = (setting.level(), setting.source());
-        expected +=
-            &format!("| `{name}` | {default} | {allowed} | {level} | {description} | {source} |\n");
+        let source = setting.source();
+        expected += &format!("| `{name}` | {default} | {allowed} | {description} | {source} |\n");
     }
     if env::var_os("RINGLAB_REWRITE").is_some() {
         fs::write(PAGE, expected).unwrap();

@@ -8,8 +8,8 @@ use ringlab_core::store::protocol::NodeState;
 use ringlab_core::store::protocol::layout::Step;
 use ringlab_core::store::storage::disk::Disk;
 
+use super::Run;
 use super::rows::TIGHT_DATA_BYTES;
-use super::{Run, START_TIME};
 use crate::campaign::checker::{Check, Exception};
 use crate::campaign::fault::{ActiveFault, NodeIndex};
 use crate::world::cluster::{Node, Observed};
@@ -110,13 +110,6 @@ impl Run<'_> {
         loss: LogLoss,
         downtime: Duration,
     ) {
-        // At level 1, a lost log can bring back a key whose tombstone was purged.
-        let grace = self.trial.setup.settings.tombstone_grace;
-        let may_resurrect =
-            self.cluster.now().since(START_TIME) >= grace && !self.cluster.is_upgraded();
-        if may_resurrect && !self.trial.has_unsafe_restores {
-            return;
-        }
         let Some(node) = self.choose_victim(index) else {
             return;
         };

@@ -14,7 +14,6 @@ use super::*;
 use crate::campaign::history_checker::check_history;
 use crate::campaign::injected_bug::InjectedBug;
 use crate::campaign::script::MembershipAction;
-use crate::world::cluster::Startup;
 use crate::world::cluster::{Interceptor, Tampered};
 use crate::world::settings::SMALL_SETTINGS;
 
@@ -42,7 +41,7 @@ fn run_with(trial: &Trial, bug: impl Interceptor + 'static) -> Verdict {
 /// Restores one node twice, and then makes three changes, a second apart.
 fn restores_then_changes() -> Trial {
     let mut trial = Trial::from_seed(0);
-    (trial.startup, trial.zones) = (Startup::latest(), 0);
+    trial.zones = 0;
     let setup = &mut trial.setup;
     (setup.nodes, setup.virtual_nodes, setup.has_patron) = (5, 8, false);
     setup.span = Duration::from_secs(4);

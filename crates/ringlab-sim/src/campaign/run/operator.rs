@@ -113,7 +113,7 @@ impl Operator {
         }
     }
 
-    /// Asks the first live node to limit the size of siblings, which needs all nodes at level 2.
+    /// Asks the first live node to limit the size of siblings.
     pub(super) fn limit_sibling_bytes(&self, cluster: &mut Cluster) {
         let contact = cluster.nodes().find(is_live).map(Node::id);
         if let Some(contact) = contact {

@@ -26,7 +26,6 @@ impl Run<'_> {
         for (node, problem) in state.problems().collect::<Vec<_>>() {
             match problem {
                 Problem::Unrecoverable => self.accept_loss(node),
-                Problem::Outdated => self.upgrade(node),
                 // Every node but the dead one has been started, and the disks have room for the data.
                 Problem::Down | Problem::DiskFull | Problem::LowOnSpace => {}
                 Problem::Verifying | Problem::Refilling => {}
@@ -81,11 +80,6 @@ impl Run<'_> {
         let unreadable = problems.find(|&(_, problem)| problem == Problem::Unreadable);
         let (node, _) = unreadable.filter(|_| may_be_only_copy && self.may_have_bad_sectors())?;
         (self.victim == Some(node)).then_some(node)
-    }
-
-    fn upgrade(&mut self, node: NodeId) {
-        self.cluster.inject(Fault::Upgrade(node));
-        self.cluster.inject(Fault::Restart(node));
     }
 
     /// Lists the problems in the status, for the message of a violation.

@@ -68,16 +68,14 @@ impl Run<'_> {
         let age = self.cluster.now().since(backup.taken);
         let has_later_checkpoint = age >= UNNOTICED_AGE_MAX && !backup.precedes_crash;
         let is_unsafe = self.trial.has_unsafe_restores;
-        let is_upgraded = self.cluster.is_upgraded();
-        let may_resurrect = age >= self.trial.setup.settings.tombstone_grace && !is_upgraded;
-        if may_resurrect && !is_unsafe || self.admit_victim(node).is_none() {
+        if self.admit_victim(node).is_none() {
             return;
         }
         // Peers must have heard of a later checkpoint, remember it, and be reachable when the node
         // starts.
         let has_witnesses =
             self.ongoing.is_empty() && self.damaged.iter().all(|&other| other == node);
-        let is_noticed = is_upgraded && has_later_checkpoint && has_witnesses;
+        let is_noticed = has_later_checkpoint && has_witnesses;
         // The manual says to declare every restore. The operator forgets only where it promises that
         // peers notice.
         let must_declare = !(is_noticed || is_unsafe);

@@ -3,8 +3,6 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab_core::store::Level;
-
 use super::*;
 use crate::engine::protocol::Answer;
 
@@ -21,7 +19,7 @@ fn assert_limit(lab: &mut Lab, expected: u64) {
 }
 
 #[test]
-fn every_node_has_the_latest_level_and_the_engines_clock() {
+fn every_node_has_the_engines_clock() {
     let mut lab = lab(0);
     lab.then(Command::VirtualNodes(4), 1);
     lab.then(add_node(), 1);
@@ -30,7 +28,6 @@ fn every_node_has_the_latest_level_and_the_engines_clock() {
     let engine = lab.engine();
     assert_eq!(engine.unix_millis(), 1_800_000_004_000);
     for node in engine.cluster().nodes() {
-        assert_eq!(node.level(), Level::LATEST);
         assert_eq!(node.expiry_clock(engine.now()), engine.unix_millis());
     }
 }

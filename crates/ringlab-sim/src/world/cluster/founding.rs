@@ -5,15 +5,15 @@ use std::sync::Arc;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::Input;
 use ringlab_core::store::node::held_ranges;
 use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::store::storage::{LsmSettings, RangeSet};
-use ringlab_core::store::{Input, Level};
 use ringlab_core::time::Instant;
 
 use super::hosts::cells_by_owner;
 use super::timers::Timers;
-use super::{Cluster, InitialState, Startup, USERS, WorldOptions};
+use super::{Cluster, InitialState, USERS, WorldOptions};
 use crate::world::history::History;
 use crate::world::network::Network;
 use crate::world::random::SimRng;
@@ -27,12 +27,10 @@ impl Cluster {
         world: WorldOptions,
         now: Instant,
         seed: u64,
-        old_releases: SortedMap<NodeId, Level>,
         disk_bytes: u64,
     ) -> Self {
         let store = LsmSettings::SMALL;
-        let startup = Startup { old_releases };
-        let mut cluster = Self::without_nodes(&origin, world, now, seed, store, startup);
+        let mut cluster = Self::without_nodes(&origin, world, now, seed, store);
         (cluster.disk_bytes, cluster.accepts_losses) = (disk_bytes, false);
         cluster.start_founders(origin, 1);
         cluster
@@ -42,8 +40,7 @@ impl Cluster {
     /// by comparing their data.
     pub(crate) fn running(origin: InitialState, now: Instant, seed: u64) -> Self {
         let (world, store) = (WorldOptions::DATA_CENTRE, LsmSettings::SMALL);
-        let startup = Startup::latest();
-        let mut cluster = Self::without_nodes(&origin, world, now, seed, store, startup);
+        let mut cluster = Self::without_nodes(&origin, world, now, seed, store);
         for id in cluster.add_founders(origin, 0) {
             let mut effects = Vec::new();
             if let Some(host) = cluster.hosts.get_mut(&id) {
@@ -65,7 +62,7 @@ impl Cluster {
         store: LsmSettings,
         layout_version: u64,
     ) -> Self {
-        let mut cluster = Self::without_nodes(&origin, world, now, seed, store, Startup::latest());
+        let mut cluster = Self::without_nodes(&origin, world, now, seed, store);
         cluster.start_founders(origin, layout_version);
         cluster
     }
@@ -107,14 +104,12 @@ impl Cluster {
         now: Instant,
         seed: u64,
         store: LsmSettings,
-        startup: Startup,
     ) -> Self {
         let mut cluster = Self {
             now,
             world,
             settings: origin.settings,
             store,
-            startup,
             schedule: Schedule::default(),
             timers: Timers::default(),
             rng: SimRng::new(seed),

@@ -43,9 +43,6 @@ impl Cluster {
                 .schedule
                 .push(self.now, ScheduledEvent::Input(from, reply));
         }
-        let Some(message) = message.for_level(self.level_of(to)) else {
-            return;
-        };
         // An interceptor can forge messages from other nodes than the one that is running.
         if let Some(batches) = self.batches.as_mut().filter(|_| self.interceptor.is_none()) {
             return batches.add_message(to, message);

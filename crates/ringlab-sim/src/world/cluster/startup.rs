@@ -1,4 +1,7 @@
 //! Starts nodes: founding members, nodes that are about to join, and nodes that have crashed.
+//!
+//! Nodes start exactly as the server's do. A node knows only what its disk and its peers tell it, reads
+//! its own clock, and is told if its disk was wiped.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -7,13 +10,12 @@ use std::time::Duration;
 
 use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::Input;
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::ClusterId;
 use ringlab_core::store::node::{NodeResources, StartError, StartOptions};
 use ringlab_core::store::protocol::Random;
 use ringlab_core::store::protocol::layout::Layout;
-use ringlab_core::store::{Input, Level};
 use ringlab_core::time::Instant;
 
 use super::hosts::Host;
@@ -23,28 +25,9 @@ use crate::world::disk::{DiskFaults, SimulatedDisk};
 /// The Unix time at the start of simulated time, so that timestamps are as large as in production.
 const SERVER_EPOCH: Duration = Duration::from_secs(1_800_000_000);
 
-/// The most nodes that a starting server polls, and the size of the largest cluster in which it agrees
-/// on a protocol level with each peer. Both take quadratic time or worse. Without an agreement, a node
-/// assumes that its peer has its own level, so only smaller clusters can mix releases.
+/// The most nodes that a starting server polls, and the size of the largest cluster in which it
+/// connects to each peer. Both take quadratic time or worse.
 const CONTACTS_MAX: usize = 64;
-
-/// The releases that a cluster starts its nodes with.
-///
-/// Nodes start exactly as the server's do. A node knows only what its disk and its peers tell it, reads
-/// its own clock, and is told if its disk was wiped.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Startup {
-    /// The nodes that have not been upgraded to the latest protocol level.
-    pub(crate) old_releases: SortedMap<NodeId, Level>,
-}
-
-impl Startup {
-    /// Starts servers that all have the latest release.
-    pub(crate) fn latest() -> Self {
-        let old_releases = SortedMap::new();
-        Self { old_releases }
-    }
-}
 
 impl Cluster {
     /// Restarts a crashed node from its disk. Does nothing for a running or unknown node.
@@ -103,40 +86,20 @@ impl Cluster {
         Host::new(node.expect("the cluster's settings must be valid"), disk)
     }
 
-    /// Stops a server and installs the latest release on it.
-    pub(crate) fn upgrade(&mut self, id: NodeId) {
-        self.crash(id);
-        self.startup.old_releases.remove(&id);
-    }
-
-    /// Returns whether every node is a server with the latest release.
-    pub(crate) fn is_upgraded(&self) -> bool {
-        self.hosts
-            .keys()
-            .all(|&id| self.level_of(id) == Level::LATEST)
-    }
-
-    /// Returns the protocol level of the release on a node.
-    pub(super) fn level_of(&self, id: NodeId) -> Level {
-        let old = self.startup.old_releases.get(&id);
-        *old.unwrap_or(&Level::LATEST)
-    }
-
     /// Returns every node except `id`, whether it is up or down.
     pub(super) fn peers_of(&self, id: NodeId) -> Vec<NodeId> {
         let nodes = self.hosts.keys().copied();
         nodes.filter(|&peer| peer != id).collect()
     }
 
-    /// Has a server that has started agree on a protocol level with each of its peers.
+    /// Connects a server that has started to each of its peers.
     pub(super) fn connect(&mut self, id: NodeId) {
         if self.hosts.len() > CONTACTS_MAX {
             return;
         }
         for peer in self.peers_of(id) {
-            let level = self.level_of(id).min(self.level_of(peer));
-            self.handle(id, Input::PeerLevel { peer, level });
-            self.handle(peer, Input::PeerLevel { peer: id, level });
+            self.handle(id, Input::PeerConnected(peer));
+            self.handle(peer, Input::PeerConnected(id));
         }
         self.introduce_clocks(id);
     }
@@ -154,7 +117,6 @@ impl Cluster {
     fn start_options(&mut self, id: NodeId) -> StartOptions {
         let time = self.wall_time(id, self.local_time(id));
         let mut options = StartOptions::new(id, ClusterId(self.seed), time, self.rng.next_u64());
-        options.level = self.level_of(id);
         options.stale = self.hosts.get(&id).is_some_and(|host| host.is_stale);
         options
     }

@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
-use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::Siblings;
@@ -63,14 +62,7 @@ fn servers(nodes: u32, keys: u64, seed: u64) -> Cluster {
         coordinators: Vec::new(),
     };
     let world = WorldOptions::DATA_CENTRE;
-    let mut cluster = Cluster::like_server(
-        origin,
-        world,
-        Instant::ZERO,
-        seed,
-        SortedMap::new(),
-        u64::MAX,
-    );
+    let mut cluster = Cluster::like_server(origin, world, Instant::ZERO, seed, u64::MAX);
     cluster.run(Duration::from_secs(1));
     cluster
 }

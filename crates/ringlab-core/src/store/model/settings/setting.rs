@@ -2,8 +2,6 @@
 
 use std::fmt;
 
-use crate::store::model::level::Level;
-
 use super::error::excerpt;
 use super::table::DEFINITIONS;
 use super::{Setting, SettingError, Unit};
@@ -67,12 +65,6 @@ impl Setting {
     #[must_use]
     pub const fn name(self) -> &'static str {
         DEFINITIONS[self as usize].name
-    }
-
-    /// Returns the protocol level that every member needs before the setting can change.
-    #[must_use]
-    pub const fn level(self) -> Level {
-        DEFINITIONS[self as usize].level
     }
 
     /// Returns the unit of the value.

@@ -82,7 +82,7 @@ impl Siblings {
             .is_some_and(|token| token < self.fence)
     }
 
-    /// Returns whether the record has a fencing token, which protocol levels below 4 cannot decode.
+    /// Returns whether the record has a fencing token.
     #[must_use]
     pub fn has_fencing_tokens(&self) -> bool {
         self.fence().is_some() || self.versions.iter().any(|v| v.fencing_token().is_some())

@@ -11,7 +11,6 @@ use crate::campaign::fault::{Fault, NodeIndex};
 use crate::campaign::script::{Action, Choice, Keep, MembershipAction, Recipients};
 use crate::campaign::trial::{Trial, TrialAction};
 use crate::campaign::workload::{Operation, Size};
-use crate::world::cluster::Startup;
 use crate::world::settings::SMALL_SETTINGS;
 
 const NODES: u32 = 5;
@@ -48,9 +47,6 @@ const fn set(values: &'static [(Setting, u64)]) -> TrialAction {
 fn check(victim: u32, gossips: bool, steps: &[(u64, TrialAction)]) {
     let mut trial = Trial::from_seed(0);
     trial.zones = 0;
-    trial.startup = Startup {
-        old_releases: Default::default(),
-    };
     let setup = &mut trial.setup;
     (setup.nodes, setup.virtual_nodes, setup.has_patron) = (NODES, 8, false);
     setup.span = Duration::from_secs(4);

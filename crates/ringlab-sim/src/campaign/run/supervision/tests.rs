@@ -7,13 +7,12 @@ use super::*;
 use crate::campaign::checker::Exception;
 use crate::campaign::script::Keep;
 use crate::campaign::trial::{Trial, TrialAction};
-use crate::world::cluster::Startup;
 use crate::world::fault::Fault;
 
 /// Returns a trial of three servers without faults or requests.
 fn quiet_trial() -> Trial {
     let mut trial = Trial::from_seed(0);
-    (trial.startup, trial.setup.nodes) = (Startup::latest(), 3);
+    trial.setup.nodes = 3;
     trial.steps.clear();
     trial
 }

@@ -40,7 +40,7 @@ pub(super) fn page(
     };
     loop {
         let page = match listing.scan() {
-            scan if scan.is_ordered(None)? => ordered_page(scan, presentation, engine)?,
+            scan if scan.is_ordered() => ordered_page(scan, presentation, engine)?,
             scan => token_order_page(scan, presentation, engine)?,
         };
         if !listing.add(page) {
