@@ -114,11 +114,9 @@ impl Cluster {
         };
         permit::use_up(config);
         let nodes = supervisor::start_all(&mut data_dir, &transport)?;
-        let failure = nodes
-            .values()
-            .find_map(|node| node.report().failure.clone());
+        let failure = nodes.values().find_map(|node| node.report().failure);
         let has_peers = data_dir.contacts().len() > 1;
-        let layout = match nodes.values().find_map(|node| node.report().layout.clone()) {
+        let layout = match nodes.values().find_map(|node| node.report().layout) {
             Some(layout) => layout,
             None if has_peers && failure.is_none() => unknown_layout(),
             None => {
@@ -149,10 +147,7 @@ impl Cluster {
     /// Collects the nodes' latest reports.
     fn view(&self) -> View {
         let collect = |state: &State| {
-            let reports = state
-                .nodes
-                .iter()
-                .map(|(&id, node)| (id, node.report().clone()));
+            let reports = state.nodes.iter().map(|(&id, node)| (id, node.report()));
             let remote = self.peers.iter().flat_map(Peers::reports);
             View::new(&state.layout, reports.chain(remote).collect())
         };

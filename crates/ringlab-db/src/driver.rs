@@ -37,7 +37,7 @@ use self::idle::IdleNode;
 use self::mailbox::Inbox;
 pub(crate) use self::mailbox::{Job, Mailbox, REQUEST_BACKLOG_MAX};
 pub(crate) use self::relay::ReplyTo;
-pub(crate) use self::report::Report;
+use self::report::LastTurn;
 use self::reporter::Reporter;
 use self::requests::Requests;
 pub(crate) use self::requests::{Batch, Outcomes};

@@ -4,14 +4,12 @@
 
 use std::sync::Arc;
 
-use ringlab_core::keyspace::Load;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::model::settings::{SettingsChange, VersionedSettings};
+use ringlab_core::store::model::settings::SettingsChange;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::NodeState;
-use ringlab_core::store::protocol::layout::{Change, Layout, Lead, Placement, Stage};
+use ringlab_core::store::protocol::layout::{Change, Lead, Placement, Stage};
 use ringlab_core::store::storage::RangeSet;
 use serde::{Deserialize, Serialize};
 
@@ -131,105 +129,6 @@ pub struct Slice {
     pub complete: RangeSet,
     /// The first token that the node did not get to.
     pub next: Option<Token>,
-}
-
-/// The state of a process.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct PeerReport {
-    /// The state of its node.
-    pub node: NodeReport,
-    /// Whether the node's layout is omitted because the caller has it.
-    pub is_layout_unchanged: bool,
-    /// The node's directory.
-    pub directory: String,
-    /// The members' addresses.
-    pub contacts: Vec<Contact>,
-    /// The nodes that it is connected to.
-    pub reaches: Vec<NodeId>,
-    /// The addresses of the standby processes that have contacted it.
-    pub standby: Vec<String>,
-}
-
-/// The state of a node.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[allow(
-    missing_docs,
-    reason = "the server's `Report` documents the same fields"
-)]
-pub struct NodeReport {
-    pub state: NodeState,
-    pub layout: Option<Layout>,
-    pub settings: VersionedSettings,
-    pub has_deferred_change: bool,
-    pub unsynced_version: u64,
-    pub load: Load,
-    pub settled_keys: u64,
-    pub hints: usize,
-    pub incomplete: RangeSet,
-    pub unrecoverable: RangeSet,
-    pub is_disk_full: bool,
-    pub failure: Option<String>,
-    pub suspects: Vec<NodeId>,
-    pub keys_copied: u64,
-    pub last_cancelled: Option<u64>,
-    pub counters: Counters,
-    /// Travels beside the report, in [`Reply::Report`](crate::Reply::Report).
-    #[serde(skip)]
-    pub details: Details,
-}
-
-/// The part of a node's state that level 2 added. It travels as JSON, and a field that the sender
-/// lacks has its default. New fields go in [`ExtendedDetails`](crate::ExtendedDetails).
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Details {
-    /// The node's protocol level, or 0 if it sent no details.
-    pub level: u8,
-    /// The process's clock, in seconds since the Unix epoch.
-    pub unix_seconds: Option<u64>,
-    /// The size of its current records.
-    pub live_bytes: u64,
-    /// The size of its files.
-    pub disk_bytes: u64,
-    /// The free space of its file system, if known.
-    pub available_bytes: Option<u64>,
-    /// Whether it refuses puts to keep room for deletes.
-    pub is_low_on_space: bool,
-    /// Whether a compaction that an operator requested is running.
-    pub is_compacting: bool,
-    /// The writes that it coordinated and `sibling-bytes-max` refused, since it started.
-    pub sibling_bytes_refusals: u64,
-    /// Whether it has restarted, and waits for its peers to confirm that its data is current.
-    pub is_verifying: bool,
-    /// The progress of its repairs.
-    pub repair: Option<RepairDetails>,
-}
-
-/// A node's [`RepairStatus`](ringlab_core::store::node::RepairStatus), with times in milliseconds.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct RepairDetails {
-    /// When the current or last repair was requested.
-    pub requested_at_ms: Option<u64>,
-    /// The time since which it has compared its data with every peer.
-    pub completed_at_ms: Option<u64>,
-    /// The number of peers that share a range with it.
-    pub peers: u64,
-    /// The peers that the current repair has yet to finish with.
-    pub remaining: Vec<u32>,
-}
-
-/// Totals since a node started.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-pub struct Counters {
-    /// Group commits.
-    pub syncs: u64,
-    /// Writes committed as a replica.
-    pub writes: u64,
-    /// Reads that found a stale replica.
-    pub read_repairs: u64,
-    /// Records exchanged by anti-entropy.
-    pub anti_entropy_records: u64,
 }
 
 /// Serializes a value as a string of JSON.

@@ -11,6 +11,7 @@
 mod call;
 mod level;
 mod packet;
+mod report;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::PeerMessage;
@@ -18,11 +19,11 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 pub use self::call::{
-    AdminRequest, ChangeRequest, Counters, Details, Discovery, NodeReport, PeerReport,
-    RepairDetails, Request, Response, Slice, SliceRequest,
+    AdminRequest, ChangeRequest, Discovery, Request, Response, Slice, SliceRequest,
 };
 pub use self::level::{LEVEL, LEVEL_MIN, negotiated_level, protocol_names};
-pub use self::packet::{Call, ExtendedDetails, Packet, Reply};
+pub use self::packet::{Call, Packet, Reply};
+pub use self::report::PeerReport;
 
 /// The version of the format.
 pub const VERSION: u32 = 1;

@@ -1,14 +1,11 @@
 //! The calls that a [`Frame`] cannot hold, and how they share a connection with frames.
 
-use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::store::api::{IndexRequest, IndexSlice};
 use ringlab_core::store::protocol::layout::{Lead, Stage};
-use ringlab_core::store::storage::RangeSet;
 use serde::{Deserialize, Serialize};
 
-use crate::call::json;
-use crate::{Details, Error, Frame, PeerReport, Request, Response, decode, encode, parse};
+use crate::{Error, Frame, PeerReport, Request, Response, decode, encode, parse};
 
 /// The first byte of a body that is not a [`Frame`]. No variant of `Frame` has this index.
 const EXTENSION_TAG: u8 = 0x7f;
@@ -46,54 +43,13 @@ pub enum Call {
 pub enum Reply {
     /// A response, which travels as a [`Frame`]. Any call can get [`Response::Failed`].
     Response(Response),
-    /// A report, and the details that belong in it.
-    Report(
-        Box<PeerReport>,
-        #[serde(with = "json")] Details,
-        #[serde(with = "json")] ExtendedDetails,
-    ),
+    /// The state of the process.
+    Report(Box<PeerReport>),
     /// Part of an ordered listing, or `None` if the node cannot supply it.
     Index(Option<IndexSlice>),
     /// The tokens of the written keys, or `None` if the node no longer knows them all, and
     /// the position to ask for next.
     Writes(Option<Vec<Token>>, u64),
-}
-
-/// The part of a node's state that level 2 lacks. It travels as JSON, so a field can be added
-/// without a new level. A field that the sender lacks has its default.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-#[non_exhaustive]
-pub struct ExtendedDetails {
-    /// The version of the program that runs the node.
-    pub release: Option<String>,
-    /// The ranges of its [possible loss](ringlab_core::store::node::PossibleLoss).
-    pub possibly_lost: RangeSet,
-    /// The time before which those writes were made, in seconds since the Unix epoch.
-    pub lost_before_seconds: Option<u64>,
-    /// The nodes that it waits for as the leader of a change.
-    pub awaited: Vec<NodeId>,
-    /// The peers whose release is too old to store records that this node has to send them.
-    pub outdated_peers: Vec<NodeId>,
-    /// Why it cannot read a file, and the ranges that this affects.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub read_failure: Option<(String, RangeSet)>,
-    /// The number of files that it keeps for an operator.
-    #[serde(skip_serializing_if = "is_zero")]
-    pub set_aside_files: u64,
-    /// The total time of its finished syncs, in microseconds.
-    #[serde(skip_serializing_if = "is_zero")]
-    pub sync_micros: u64,
-    /// The time in milliseconds of a recent or running sync that is too slow for the request deadline.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub slow_sync_millis: Option<u64>,
-    /// The space that rewriting its largest table would take.
-    #[serde(skip_serializing_if = "is_zero")]
-    pub largest_table_bytes: u64,
-}
-
-const fn is_zero(count: &u64) -> bool {
-    *count == 0
 }
 
 impl Packet {

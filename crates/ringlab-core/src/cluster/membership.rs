@@ -14,7 +14,7 @@ use crate::store::model::health::Health;
 use crate::store::node::held_ranges;
 use crate::store::protocol::layout::{Change, Layout, MembershipChange, Placement};
 use crate::store::storage::disk::MemoryDisk;
-use crate::store::supervision::{ClusterState, LocalReport};
+use crate::store::supervision::{ClusterState, NodeReport};
 
 /// Maximum number of nodes, as in the server.
 const NODES_MAX: usize = 64;
@@ -195,11 +195,7 @@ impl Cluster {
     }
 
     /// Checks that a change can end, and loses nothing, without the nodes that are down.
-    fn check_unblocked(
-        &self,
-        state: &ClusterState<LocalReport<'_, MemoryDisk>>,
-        lost: &[NodeId],
-    ) -> ApiResult<()> {
+    fn check_unblocked(&self, state: &ClusterState, lost: &[NodeId]) -> ApiResult<()> {
         let mut blockers = state.down();
         blockers.retain(|id| !lost.contains(id));
         if !blockers.is_empty() {
@@ -252,11 +248,11 @@ impl Cluster {
         true
     }
 
-    fn state(&self) -> ClusterState<LocalReport<'_, MemoryDisk>> {
+    fn state(&self) -> ClusterState {
         let Placement { ring, sizes } = self.placement.clone();
         let known = Layout::settled(self.version, ring, sizes);
         let nodes = self.driver.nodes().iter();
-        let reports = nodes.map(|(&id, node)| (id, LocalReport::new(node, true)));
+        let reports = nodes.map(|(&id, node)| (id, NodeReport::of(node, true)));
         ClusterState::new(&known, collect_tree(reports))
     }
 }

@@ -7,7 +7,7 @@ use crate::store::model::version::Siblings;
 use crate::store::protocol::RequestKind;
 use crate::store::protocol::layout::Placement;
 use crate::store::storage::disk::Disk;
-use crate::store::supervision::LocalReport;
+use crate::store::supervision::NodeReport;
 use crate::store::{Attempt, Node, Outcome, Refusal, Request, Sequencer};
 
 /// How well a node can coordinate requests.
@@ -26,7 +26,7 @@ impl Fitness {
     /// Returns the fitness of a node that is running.
     #[must_use]
     pub fn of<D: Disk>(node: &Node<D>) -> Self {
-        LocalReport::fitness(node, true)
+        NodeReport::fitness_of(node, true)
     }
 }
 

@@ -7,8 +7,8 @@
 mod commands;
 mod disk_space;
 mod joining;
-mod local_report;
 mod problems;
+mod report;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,88 +26,24 @@ use crate::store::storage::RangeSet;
 pub use self::commands::{Submission, no_node};
 pub use self::disk_space::{SharedDisk, SpaceEstimate};
 pub use self::joining::{JoinProgress, REJOIN_DELAY};
-pub use self::local_report::LocalReport;
 pub use self::problems::Problem;
+pub use self::report::{Counters, NodeReport};
 pub use crate::store::Fitness;
-
-/// What a driver last heard from one node.
-pub trait NodeReport {
-    /// Returns the part of the report that decisions depend on.
-    fn summary(&self) -> NodeSummary<'_>;
-}
-
-/// The state of a node. For one that is not running, this is its last known state.
-#[derive(Clone, Copy, Debug)]
-pub struct NodeSummary<'a> {
-    /// Whether the node runs and can be reached.
-    pub is_running: bool,
-    /// See [`Node::state`](crate::store::Node::state).
-    pub state: NodeState,
-    /// The layout that the node has on disk.
-    pub layout: Option<&'a Layout>,
-    /// The layout version that it has in memory, which may be later.
-    pub unsynced_version: u64,
-    /// See [`Node::deferred_change`](crate::store::Node::deferred_change).
-    pub has_deferred_change: bool,
-    /// See [`Node::hints`](crate::store::Node::hints).
-    pub hints: usize,
-    /// The ranges that it must resync before it serves them.
-    pub incomplete: &'a RangeSet,
-    /// See [`Node::unrecoverable_ranges`](crate::store::Node::unrecoverable_ranges).
-    pub unrecoverable: &'a RangeSet,
-    /// The ranges of [`Node::read_failure`](crate::store::Node::read_failure).
-    pub unreadable: Option<&'a RangeSet>,
-    /// The ranges of [`Node::possible_loss`](crate::store::Node::possible_loss).
-    pub possibly_lost: &'a RangeSet,
-    /// See [`Node::is_verifying`](crate::store::Node::is_verifying).
-    pub is_verifying: bool,
-    /// See [`Node::is_disk_full`](crate::store::Node::is_disk_full).
-    pub is_disk_full: bool,
-    /// See [`Node::is_low_on_space`](crate::store::Node::is_low_on_space).
-    pub is_low_on_space: bool,
-    /// See [`Node::awaited_nodes`](crate::store::Node::awaited_nodes).
-    pub awaited: &'a [NodeId],
-}
 
 /// The state of a cluster, pieced together from its nodes' reports.
 #[derive(Clone, Debug)]
-pub struct ClusterState<R> {
+pub struct ClusterState {
     /// The most advanced layout that any node has reported.
     pub layout: Layout,
     /// The report of each node that has been heard of, member or not.
-    pub reports: BTreeMap<NodeId, R>,
+    pub reports: BTreeMap<NodeId, NodeReport>,
 }
 
-impl NodeSummary<'_> {
-    /// Returns whether the node runs and considers itself a member.
-    #[must_use]
-    pub fn is_serving(&self) -> bool {
-        self.is_running && self.layout.is_some() && self.state != NodeState::Removed
-    }
-
-    /// Returns how well the node can coordinate requests.
-    #[must_use]
-    pub fn fitness(&self) -> Fitness {
-        let has_all_data =
-            self.incomplete.is_empty() && self.unreadable.is_none() && !self.is_verifying;
-        let has_space = !self.is_disk_full && !self.is_low_on_space;
-        if !self.is_serving() {
-            Fitness::NotServing
-        } else if self.state != NodeState::Joining && has_all_data && has_space {
-            Fitness::Fit
-        } else {
-            Fitness::Impaired
-        }
-    }
-}
-
-impl<R: NodeReport> ClusterState<R> {
+impl ClusterState {
     /// Combines `reports` with the latest layout that was `known` before them.
     #[must_use]
-    pub fn new(known: &Layout, reports: BTreeMap<NodeId, R>) -> Self {
-        let reported = reports
-            .values()
-            .filter_map(|report| report.summary().layout);
+    pub fn new(known: &Layout, reports: BTreeMap<NodeId, NodeReport>) -> Self {
+        let reported = reports.values().filter_map(|report| report.layout.as_ref());
         let progress = |layout: &&Layout| (layout.stage(), layout.lead().map(Lead::rank));
         let latest = [known].into_iter().chain(reported).max_by_key(progress);
         Self {
@@ -128,9 +64,9 @@ impl<R: NodeReport> ClusterState<R> {
     }
 
     /// Iterates over the members that run and know that they are members.
-    pub fn serving(&self) -> impl Iterator<Item = (NodeId, &R)> {
+    pub fn serving(&self) -> impl Iterator<Item = (NodeId, &NodeReport)> {
         let reports = self.reports.iter().map(|(&id, report)| (id, report));
-        reports.filter(|(id, report)| report.summary().is_serving() && self.layout.has(*id))
+        reports.filter(|(id, report)| report.is_serving() && self.layout.has(*id))
     }
 
     /// Returns the members that a change would wait for in vain.
@@ -147,7 +83,7 @@ impl<R: NodeReport> ClusterState<R> {
     pub fn change(&self) -> Option<&Arc<Change>> {
         let mut changes = self
             .all_running()
-            .filter_map(|(_, node)| node.layout?.change());
+            .filter_map(|(_, node)| node.layout.as_ref()?.change());
         let version = self.layout.stage().version;
         self.layout
             .change()
@@ -166,8 +102,7 @@ impl<R: NodeReport> ClusterState<R> {
     /// Returns whether no change is in progress or about to start.
     #[must_use]
     pub fn is_settled(&self) -> bool {
-        let mut serving = self.serving().map(|(_, report)| report.summary());
-        self.change().is_none() && !serving.any(|node| node.has_deferred_change)
+        self.change().is_none() && !self.serving().any(|(_, node)| node.has_deferred_change)
     }
 
     /// Returns whether the change to `version` has finished or been rolled back.
@@ -180,7 +115,7 @@ impl<R: NodeReport> ClusterState<R> {
     /// Returns the ranges in which a node is not known to have all that it acknowledged.
     #[must_use]
     pub fn missing(&self, id: NodeId) -> RangeSet {
-        match self.running(id).filter(NodeSummary::is_serving) {
+        match self.running(id).filter(|node| node.is_serving()) {
             Some(node) => node.incomplete.clone(),
             None => RangeSet::default().complement(),
         }
@@ -224,39 +159,31 @@ impl<R: NodeReport> ClusterState<R> {
     }
 
     /// Returns the state of a node, if it is running.
-    fn running(&self, id: NodeId) -> Option<NodeSummary<'_>> {
-        Some(self.reports.get(&id)?.summary()).filter(|node| node.is_running)
+    fn running(&self, id: NodeId) -> Option<&NodeReport> {
+        self.reports.get(&id).filter(|node| node.is_running())
     }
 
-    fn unreadable(&self, id: NodeId) -> Option<&RangeSet> {
-        self.reports.get(&id)?.summary().unreadable
-    }
-
-    fn all_running(&self) -> impl Iterator<Item = (NodeId, NodeSummary<'_>)> {
-        let nodes = self
-            .reports
-            .iter()
-            .map(|(&id, report)| (id, report.summary()));
-        nodes.filter(|(_, node)| node.is_running)
+    fn all_running(&self) -> impl Iterator<Item = (NodeId, &NodeReport)> {
+        let nodes = self.reports.iter().map(|(&id, report)| (id, report));
+        nodes.filter(|(_, node)| node.is_running())
     }
 
     fn node_health(&self, id: NodeId) -> NodeHealth {
         // A verifying node may report all its ranges as incomplete, but is not known to have lost any.
-        let node = self.reports.get(&id).map(R::summary);
-        let Some(node) = node.filter(|node| !node.is_verifying) else {
+        let Some(node) = self.reports.get(&id).filter(|node| !node.is_verifying) else {
             return NodeHealth::default();
         };
         NodeHealth {
-            is_up: node.is_running && node.state != NodeState::Removed,
+            is_up: node.is_running() && node.state != NodeState::Removed,
             has_layout: node.layout.is_some(),
             is_full: node.is_disk_full,
             is_low_on_space: node.is_low_on_space,
-            missing: match self.unreadable(id) {
-                Some(unreadable) => node.incomplete.union(unreadable),
+            missing: match &node.read_failure {
+                Some((_, unreadable)) => node.incomplete.union(unreadable),
                 None => node.incomplete.clone(),
             },
             // An operator may have accepted the loss since a node stopped.
-            possibly_lost: if node.is_running {
+            possibly_lost: if node.is_running() {
                 node.possibly_lost.clone()
             } else {
                 RangeSet::default()

@@ -191,7 +191,7 @@ impl Cluster {
     fn submit_loss(&self, id: NodeId, data_dir: &mut DataDir) -> ApiResult<()> {
         let view = self.view();
         let report = view.reports.get(&id).ok_or(RingError::UnknownNode(id))?;
-        let is_intact = report.unrecoverable.is_empty() && report.extended.possibly_lost.is_empty();
+        let is_intact = report.unrecoverable.is_empty() && report.possibly_lost.is_empty();
         if let Some(peers) = self.peers.as_ref().filter(|peers| peers.local.id == id)
             && peers.network.forget_other_founding()
         {

@@ -3,10 +3,7 @@
 use std::sync::{Arc, Weak};
 
 use ringlab_core::store::protocol::layout::{Lead, Stage};
-use ringlab_wire::{
-    AdminRequest, Call, Contact, Discovery, ExtendedDetails, NodeReport, PeerReport, Reply,
-    Request, Response,
-};
+use ringlab_wire::{AdminRequest, Call, Contact, Discovery, PeerReport, Reply, Request, Response};
 
 use super::view::no_node;
 use super::{ChangeOptions, Cluster, Edit, NewNode, Peers, View};
@@ -32,11 +29,7 @@ impl Cluster {
         let peers = self.peers.as_ref().ok_or_else(no_node)?;
         match call {
             Call::Request(request) => self.respond(peers, request).await.map(Reply::Response),
-            Call::Report(known) => {
-                let (report, extended) = self.peer_report(peers, known)?;
-                let details = report.node.details.clone();
-                Ok(Reply::Report(report.into(), details, extended))
-            }
+            Call::Report(known) => Ok(Reply::Report(self.peer_report(peers, known)?.into())),
             Call::Index(request) => Ok(Reply::Index(
                 self.local_index_slice(peers.local.id, request).await,
             )),
@@ -87,27 +80,24 @@ impl Cluster {
         &self,
         peers: &Peers,
         known: Option<(Stage, Option<Lead>)>,
-    ) -> ApiResult<(PeerReport, ExtendedDetails)> {
+    ) -> ApiResult<PeerReport> {
         let mut view = self.view();
-        let mut local = view.reports.remove(&peers.local.id).ok_or_else(no_node)?;
-        let extended = std::mem::take(&mut local.extended);
-        let mut node = NodeReport::from(local);
-        node.details.unix_seconds = Some(unix_seconds());
+        let mut node = view.reports.remove(&peers.local.id).ok_or_else(no_node)?;
         // Decoding a layout means building its rings, which is too slow to do at every poll.
         let omitted = node
             .layout
             .take_if(|layout| known == Some((layout.stage(), layout.lead().cloned())));
         let mut links = peers.network.links();
         links.retain(|link| link.is_connected());
-        let report = PeerReport {
+        Ok(PeerReport {
             node,
             is_layout_unchanged: omitted.is_some(),
             directory: self.directory(peers.local.id),
             contacts: member_contacts(peers, &view),
             reaches: links.iter().map(|link| link.contact.id).collect(),
             standby: peers.offers(),
-        };
-        Ok((report, extended))
+            unix_seconds: Some(unix_seconds()),
+        })
     }
 }
 

@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab_core::ring::{NodeId, RingError};
+use ringlab_core::store::supervision::NodeReport;
 use ringlab_wire::AdminRequest;
 
 use super::status::problem;
 use super::{Cluster, Progress, View};
 use crate::api_error::{ApiResult, Code};
-use crate::driver::Report;
 
 impl Cluster {
     /// Compacts `node`, or else every node that can, and waits up to `wait` for them to finish.
@@ -25,7 +25,7 @@ impl Cluster {
         }
         let is_done = |view: &View| {
             let mut reports = nodes.iter().filter_map(|id| view.reports.get(id));
-            !reports.any(Report::is_compacting)
+            !reports.any(|report| report.is_running() && report.is_compacting)
         };
         Ok(self.await_done(wait, is_done).await)
     }
@@ -41,7 +41,7 @@ fn choose(view: &View, node: Option<NodeId>) -> ApiResult<Vec<NodeId>> {
         nodes = vec![id];
     }
     let first = nodes.first().copied().ok_or_else(super::view::no_node)?;
-    let can_compact = |report: &Report| report.is_serving() && !report.is_disk_full;
+    let can_compact = |report: &NodeReport| report.is_serving() && !report.is_disk_full;
     nodes.retain(|id| view.reports.get(id).is_some_and(can_compact));
     if nodes.is_empty() {
         let reason = problem(view, first);

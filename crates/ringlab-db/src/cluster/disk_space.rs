@@ -5,19 +5,17 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::node::DiskUsage;
 use ringlab_core::store::protocol::layout::Change;
 use ringlab_core::store::supervision::{SharedDisk, SpaceEstimate};
 
 use super::node_dir::NodeDir;
 use super::{Cluster, View};
 use crate::api_error::ApiResult;
-use crate::driver::Report;
 
 impl Cluster {
     /// Refuses a change that would stall on a full disk.
     pub(super) fn check_room(&self, view: &View, change: &Change) -> ApiResult<()> {
-        let usage = view.serving().map(|(id, report)| (id, usage_of(report)));
+        let usage = view.serving().map(|(id, report)| (id, report.usage));
         let (keys, memtable_bytes) = (view.estimated_keys(), view.settings().memtable_bytes);
         let estimate = SpaceEstimate::new(change, &usage.collect(), keys, memtable_bytes);
         let disks = match self.peers {
@@ -52,7 +50,7 @@ fn reported_disks(view: &View) -> Vec<SharedDisk> {
     let disks = view.serving().filter_map(|(id, report)| {
         Some(SharedDisk {
             nodes: vec![id],
-            available_bytes: report.details.available_bytes?,
+            available_bytes: report.usage.available_bytes?,
         })
     });
     disks.collect()
@@ -66,12 +64,4 @@ fn measure(path: &Path) -> Option<(u64, u64)> {
         .filter(|stats| stats.f_blocks > 0)?;
     let device = path.metadata().ok()?.dev();
     Some((device, stats.f_bavail.saturating_mul(stats.f_frsize)))
-}
-
-fn usage_of(report: &Report) -> DiskUsage {
-    let mut usage = DiskUsage::default();
-    usage.live_bytes = report.details.live_bytes;
-    usage.disk_bytes = report.details.disk_bytes;
-    usage.largest_table_bytes = report.extended.largest_table_bytes;
-    usage
 }

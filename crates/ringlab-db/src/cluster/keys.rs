@@ -7,7 +7,7 @@ use ringlab_core::store::api::{
 };
 use ringlab_core::store::model::settings::{Merge, Strictness};
 use ringlab_core::store::protocol::RequestKind;
-use ringlab_core::store::supervision::Problem;
+use ringlab_core::store::supervision::{Fitness, NodeReport, Problem};
 use ringlab_core::store::{Client, Outcome, Refusal};
 
 use super::Cluster;
@@ -16,7 +16,6 @@ use super::view::no_node;
 use super::warnings::slow_disk_warning;
 use crate::api_error::{ApiError, ApiResult, Code, Remedy};
 use crate::backend::{Backend, KeySizes, Usage, WriteReport};
-use crate::driver::Report;
 
 impl Backend for Cluster {
     fn read<'a>(&'a self, key: &'a [u8], quorum: Quorum) -> BoxFuture<'a, ApiResult<Versions>> {
@@ -57,7 +56,7 @@ impl Backend for Cluster {
         let stored = state
             .nodes
             .values()
-            .map(|node| node.report().largest_record_bytes);
+            .map(|node| node.last_turn().largest_record_bytes);
         api::writes_per_slot(stored.fold(value_bytes as u64, u64::max))
     }
 
@@ -93,7 +92,8 @@ impl Backend for Cluster {
 impl Cluster {
     /// Fails unless a node of this process can coordinate requests.
     pub(crate) fn check_node_ready(&self) -> ApiResult<()> {
-        let is_serving = (self.state().nodes.values()).any(|node| node.report().is_serving());
+        let is_serving = (self.state().nodes.values())
+            .any(|node| node.last_turn().fitness() != Fitness::NotServing);
         is_serving
             .then_some(())
             .ok_or_else(|| self.no_coordinator())
@@ -107,7 +107,8 @@ impl Cluster {
         let error = error.advise(Remedy::SeeStatus);
         let view = self.view();
         let is_ready = |id| {
-            view.reports.get(&id).is_some_and(Report::is_serving) && problem(&view, id).is_none()
+            view.reports.get(&id).is_some_and(NodeReport::is_serving)
+                && problem(&view, id).is_none()
         };
         api::suggest_quorum(error, operation, view.layout.placement(), is_ready)
     }

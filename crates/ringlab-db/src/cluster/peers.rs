@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::supervision::NodeReport;
 use ringlab_wire::{Contact, Request};
 use tokio::time::timeout;
 
 use super::{Cluster, DataDir};
 use crate::config::NODES_MAX;
-use crate::driver::Report;
 use crate::peer::{Link, Network, Tasks, lock};
 
 /// How long to wait for current reports before making do with older ones.
@@ -39,19 +39,19 @@ impl Peers {
         }
     }
 
-    pub(super) fn reports(&self) -> impl Iterator<Item = (NodeId, Report)> {
+    pub(super) fn reports(&self) -> impl Iterator<Item = (NodeId, NodeReport)> {
         let links = self.network.links().into_iter();
         links.map(|link| (link.contact.id, self.report(&link)))
     }
 
     /// Returns a peer's last report. It counts as down unless messages pass in both directions.
-    fn report(&self, link: &Link) -> Report {
+    fn report(&self, link: &Link) -> NodeReport {
         let address = &link.contact.address;
         let error = link
             .error()
             .map(|error| format!("cannot reach {address}: {error}"));
         let Some(last) = link.report() else {
-            return Report::new(error.or_else(|| Some(format!("connecting to {address}"))));
+            return NodeReport::failed(error.unwrap_or_else(|| format!("connecting to {address}")));
         };
         let one_way = (!last.reaches.contains(&self.local.id)).then(|| {
             let Contact { id, address, .. } = &self.local;
@@ -60,8 +60,7 @@ impl Peers {
                 id.0
             )
         });
-        let mut report = Report::from(last.node.clone());
-        report.extended = link.extended_details();
+        let mut report = last.node.clone();
         report.failure = error.or(one_way).or(report.failure);
         report
     }
@@ -148,12 +147,12 @@ impl Cluster {
     }
 
     /// Returns a report that is no older than this call. Blocks.
-    pub(super) fn current_report(&self, id: NodeId) -> Option<Report> {
+    pub(super) fn current_report(&self, id: NodeId) -> Option<NodeReport> {
         let Some((peers, link)) = self.peers.as_ref().zip(self.link(id)) else {
-            return Some(self.state().nodes.get(&id)?.report().clone());
+            return Some(self.state().nodes.get(&id)?.report());
         };
         let poll = async { timeout(REFRESH_TIME_MAX, link.poll()).await.ok()? };
-        Some(peers.network.block_on(poll)?.node.clone().into())
+        Some(peers.network.block_on(poll)?.node.clone())
     }
 
     /// Returns the link to `id` if it runs in another process.

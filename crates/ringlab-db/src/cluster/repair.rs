@@ -3,9 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab_client::RepairStatus;
 use ringlab_core::ring::{NodeId, RingError};
-use ringlab_wire::{AdminRequest, RepairDetails};
+use ringlab_wire::AdminRequest;
 
 use super::status::problem;
 use super::{Cluster, Progress, View};
@@ -23,25 +22,16 @@ impl Cluster {
         for &id in &nodes {
             self.administer(AdminRequest::Repair(id)).await?;
         }
-        let details = |view: &View, id| view.reports.get(id)?.details.repair.clone();
+        let progress = |view: &View, id| view.reports.get(id)?.repair.clone();
         let view = self.view();
-        let requested = |id| Some((id, details(&view, id)?.requested_at_ms));
+        let requested = |id| Some((id, progress(&view, id)?.requested_at));
         let requested: Vec<_> = nodes.iter().filter_map(requested).collect();
         let is_done = |view: &View| {
             requested.iter().all(|&(id, at)| {
-                details(view, id).is_some_and(|repair| repair.completed_at_ms >= at)
+                progress(view, id).is_some_and(|repair| repair.completed_through >= at)
             })
         };
         Ok(self.await_done(wait, is_done).await)
-    }
-}
-
-pub(super) fn status(details: &RepairDetails) -> RepairStatus {
-    RepairStatus {
-        requested_at_ms: details.requested_at_ms,
-        completed_at_ms: details.completed_at_ms,
-        peers: details.peers,
-        remaining: details.remaining.clone(),
     }
 }
 

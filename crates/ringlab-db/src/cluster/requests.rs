@@ -7,7 +7,6 @@ use std::time::Duration;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::RequestKind;
-use ringlab_core::store::supervision::NodeReport;
 use ringlab_core::store::{Client, Request};
 use tokio::time::Instant;
 
@@ -73,11 +72,11 @@ impl Cluster {
 
     pub(super) fn pick_coordinator(&self, client: &Client) -> Option<Coordinator> {
         let state = self.state();
-        let report = |id| Some(state.nodes.get(&id)?.report());
-        let fitness = |id| report(id).map_or_else(Default::default, |it| it.summary().fitness());
+        let last_turn = |id| Some(state.nodes.get(&id)?.last_turn());
+        let fitness = |id| last_turn(id).map_or_else(Default::default, |turn| turn.fitness());
         let nodes = state.nodes.keys().copied();
         let id = client.pick_coordinator(state.layout.placement(), nodes, fitness)?;
-        let deadline = report(id)?.settings.settings.request_deadline;
+        let deadline = last_turn(id)?.report.settings.settings.request_deadline;
         Some(Coordinator { id, deadline })
     }
 

@@ -69,7 +69,7 @@ impl Cluster {
     /// Returns the time by which values expire, in milliseconds since the Unix epoch.
     pub(super) fn expiry_clock(&self) -> u64 {
         // A node with peers knows if the clock of this process is wrong. Otherwise there is no other.
-        let of_node = |id| self.state().nodes.get(&id)?.report().expiry_clock();
+        let of_node = |id| self.state().nodes.get(&id)?.last_turn().expiry_clock();
         self.local_node()
             .and_then(of_node)
             .unwrap_or_else(clock::local_millis)

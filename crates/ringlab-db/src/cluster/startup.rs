@@ -6,12 +6,11 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::supervision::{JoinProgress, Problem, REJOIN_DELAY};
+use ringlab_core::store::supervision::{JoinProgress, NodeReport, Problem, REJOIN_DELAY};
 use tokio::time::sleep;
 
 use super::enrolment::Enrolment;
 use super::{Cluster, DataDir, Peers, RequestGate, StoppedNode, calls, permit, settings};
-use crate::driver::Report;
 use crate::peer::{Network, Secret};
 use crate::{Config, Error, Peering, socket};
 
@@ -94,7 +93,7 @@ impl Cluster {
 
     /// Returns whether a local node is still asking its peers if its data is current.
     fn is_verifying(&self) -> bool {
-        let is_verifying = |report: &Report| report.is_running() && report.details.is_verifying;
+        let is_verifying = |report: &NodeReport| report.is_running() && report.is_verifying;
         self.state()
             .nodes
             .values()
@@ -127,7 +126,7 @@ impl Cluster {
     /// cluster does not list it.
     async fn await_admission(&self, id: NodeId, gate: &dyn RequestGate) -> bool {
         let started = Instant::now();
-        let has_layout = |report: &Report| report.layout.is_some();
+        let has_layout = |report: &NodeReport| report.layout.is_some();
         loop {
             let view = self.view();
             match view.join_progress(id, started.elapsed()) {
@@ -173,7 +172,7 @@ impl Cluster {
             self.refresh().await;
             let view = self.view();
             let counts_on_us =
-                |report: &Report| report.is_running() && !report.suspects.contains(&id);
+                |report: &NodeReport| report.is_running() && !report.suspects.contains(&id);
             let is_unreachable = |peer| self.link(peer).is_none_or(|link| link.error().is_some());
             let mut members = view
                 .reports

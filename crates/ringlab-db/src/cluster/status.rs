@@ -1,18 +1,17 @@
 //! The status document.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
-use ringlab_client::{ChangeStatus, NodeCondition, NodeRelease, NodeStatus, Status};
+use ringlab_client::{ChangeStatus, NodeCondition, NodeRelease, NodeStatus, RepairStatus, Status};
 use ringlab_core::ring::{NodeId, NodeSpec};
 use ringlab_core::store::protocol::NodeState;
 use ringlab_core::store::protocol::layout::{Change, Step};
-use ringlab_core::store::supervision::Problem;
-use ringlab_wire::{Counters, Details};
+use ringlab_core::store::supervision::{Counters, NodeReport, Problem};
 
 use super::node_dir::NodeDir;
 use super::view::{owners, share};
-use super::{Cluster, Peers, View, plan, repair};
-use crate::driver::Report;
+use super::{Cluster, Peers, View, plan};
 
 impl Cluster {
     pub fn status(&self) -> Status {
@@ -52,33 +51,19 @@ impl Cluster {
         let releases = view.members().into_keys().filter_map(|id| {
             let report = view.reports.get(&id)?;
             let is_reached = report.is_running() || report.layout.is_some();
-            let (version, level) = (report.extended.release.clone(), report.details.level);
-            is_reached.then(|| NodeRelease::new(id.0, version, level))
+            is_reached.then(|| NodeRelease::new(id.0, report.release.clone(), report.level))
         });
         releases.collect()
     }
 
-    /// Returns a node's counters and details, which are zero if it has not been reached.
-    pub fn counters(&self) -> impl Fn(u32) -> (Counters, Details) + use<> {
+    /// Returns the counters of each member, which are zero if it has not been reached.
+    pub fn counters(&self) -> Vec<(u32, Counters)> {
         let view = self.view();
-        move |id| {
-            let report = view.reports.get(&NodeId(id));
-            let counters = report.map(|report| (report.counters, report.details.clone()));
-            counters.unwrap_or_default()
-        }
-    }
-
-    /// Returns the total time of each node's syncs, in seconds.
-    pub fn sync_seconds(&self) -> Vec<(u32, f64)> {
-        let view = self.view();
+        let of = |id| view.reports.get(&id).map(|report| report.counters);
         let members = view.members().into_keys();
-        let totals = members.filter_map(|id| {
-            Some((
-                id.0,
-                view.reports.get(&id)?.extended.sync_micros as f64 / 1e6,
-            ))
-        });
-        totals.collect()
+        members
+            .map(|id| (id.0, of(id).unwrap_or_default()))
+            .collect()
     }
 
     pub(super) fn directory(&self, id: NodeId) -> String {
@@ -93,27 +78,30 @@ impl Cluster {
     }
 
     fn node_status(&self, spec: &NodeSpec, view: &View, share: f64) -> NodeStatus {
-        let report = view.reports.get(&spec.id);
-        let details = report.map(|report| report.details.clone());
-        let details = details.unwrap_or_default();
+        let unknown = NodeReport::failed("it has not been heard of".to_owned());
+        let report = view.reports.get(&spec.id).unwrap_or(&unknown);
+        let millis = |time: Duration| time.as_millis() as u64;
         NodeStatus {
             id: spec.id.0,
             name: spec.name.to_string(),
             weight: f64::from(spec.weight.thousandths()) / 1000.0,
             zone: spec.zone.to_string(),
-            state: report.map_or(NodeCondition::Down, condition),
+            state: condition(report),
             share,
-            keys: report.map_or(0, |report| report.load.keys),
-            bytes: report.map_or(0, |report| report.load.bytes),
-            live_bytes: details.live_bytes,
-            disk_bytes: details.disk_bytes,
-            available_bytes: details.available_bytes,
-            low_on_space: report.is_some_and(Report::refuses_puts),
-            compacting: report.is_some_and(Report::is_compacting),
-            repair: report
-                .and_then(|report| report.details.repair.as_ref())
-                .map(repair::status),
-            hints: report.map_or(0, |report| report.hints as u64),
+            keys: report.load.keys,
+            bytes: report.load.bytes,
+            live_bytes: report.usage.live_bytes,
+            disk_bytes: report.usage.disk_bytes,
+            available_bytes: report.usage.available_bytes,
+            low_on_space: report.refuses_puts(),
+            compacting: report.is_running() && report.is_compacting,
+            repair: report.repair.as_ref().map(|repair| RepairStatus {
+                requested_at_ms: repair.requested_at.map(millis),
+                completed_at_ms: repair.completed_through.map(millis),
+                peers: repair.peers as u64,
+                remaining: repair.remaining.iter().map(|peer| peer.0).collect(),
+            }),
+            hints: report.hints as u64,
             directory: self.directory(spec.id),
             address: self.peers.as_ref().and_then(|peers| peers.address(spec.id)),
             problem: problem(view, spec.id),
@@ -121,7 +109,7 @@ impl Cluster {
     }
 }
 
-fn condition(report: &Report) -> NodeCondition {
+fn condition(report: &NodeReport) -> NodeCondition {
     match report.state {
         _ if !report.is_running() => NodeCondition::Down,
         _ if !report.incomplete.is_empty() => NodeCondition::Recovering,
@@ -144,7 +132,7 @@ pub(super) fn problem(view: &View, id: NodeId) -> Option<String> {
         return Some(format!("{outage}{remedy}"));
     }
     let problem = view.problem(id)?;
-    Some(match &report.extended.read_failure {
+    Some(match &report.read_failure {
         Some((cause, _)) if problem == Problem::Unreadable => {
             format!("{cause}; {}", problem.describe(id))
         }

@@ -9,14 +9,14 @@ use std::{panic, thread};
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::Input;
-use ringlab_core::store::supervision::{JoinProgress, Submission};
+use ringlab_core::store::supervision::{JoinProgress, NodeReport, Submission};
 
 use super::admin::wait_until;
 use super::node_dir::{NodeDir, random};
 use super::{Cluster, DataDir, Peers, View, stamp};
 use crate::Error;
 use crate::driver::transport::Transport;
-use crate::driver::{AttachedNode, Job, NodeHandle, Report};
+use crate::driver::{AttachedNode, Job, NodeHandle};
 
 const INTERVAL: Duration = Duration::from_millis(250);
 /// The minimum time between two starts of a node.
@@ -140,7 +140,7 @@ impl Cluster {
         };
         let progress = self.view().join_progress(id, Duration::ZERO);
         // A node that was added and removed between two rounds looks as if it was never added.
-        let was_member = |node: &NodeHandle| node.report().was_member;
+        let was_member = |node: &NodeHandle| node.last_turn().was_member;
         let was_member = self.state().nodes.get(&id).is_some_and(was_member);
         match progress {
             _ if was_member => data_dir.record_admission()?,
@@ -154,7 +154,7 @@ impl Cluster {
     /// Returns the former members that still have hints to deliver, or a directory to move aside.
     pub(super) fn departing(&self, view: &View) -> Vec<NodeId> {
         let members = view.members();
-        let is_departing = |report: &Report| match self.peers {
+        let is_departing = |report: &NodeReport| match self.peers {
             Some(_) => report.is_running() && report.hints > 0,
             None => !report.is_running() || report.layout.is_some(),
         };

@@ -9,16 +9,14 @@ use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::node::held_ranges;
 use ringlab_core::store::protocol::layout::{Layout, Placement};
 use ringlab_core::store::storage::RangeSet;
-use ringlab_core::store::supervision::ClusterState;
 pub(super) use ringlab_core::store::supervision::no_node;
-
-use crate::driver::Report;
+use ringlab_core::store::supervision::{ClusterState, NodeReport};
 
 /// The core's [`ClusterState`], with the settings and figures that only the server's reports have.
-pub(super) struct View(ClusterState<Report>);
+pub(super) struct View(ClusterState);
 
 impl Deref for View {
-    type Target = ClusterState<Report>;
+    type Target = ClusterState;
 
     fn deref(&self) -> &Self::Target {
         &self.0
@@ -32,7 +30,7 @@ impl DerefMut for View {
 }
 
 impl View {
-    pub(super) fn new(known: &Layout, reports: BTreeMap<NodeId, Report>) -> Self {
+    pub(super) fn new(known: &Layout, reports: BTreeMap<NodeId, NodeReport>) -> Self {
         Self(ClusterState::new(known, reports))
     }
 
@@ -53,7 +51,7 @@ impl View {
         let (mut total, mut shares) = (0, 0.0);
         for (id, ranges) in owners(self.layout.last_settled().1) {
             let is_complete =
-                |report: &&Report| report.is_serving() && report.incomplete.is_empty();
+                |report: &&NodeReport| report.is_serving() && report.incomplete.is_empty();
             if let Some(report) = self.reports.get(&id).filter(is_complete) {
                 total += report.settled_keys;
                 shares += share(&ranges);

@@ -38,7 +38,7 @@ impl Cluster {
 
     fn set_aside_warnings(&self, view: &View) -> Vec<String> {
         let reports = view.reports.iter();
-        let keepers = reports.filter(|(_, report)| report.extended.set_aside_files > 0);
+        let keepers = reports.filter(|(_, report)| report.set_aside_files > 0);
         let current = keepers
             .map(|(&id, _)| set_aside_warning(&format!("node {}", id.0), self.directory(id)));
         let retired = self.state().retired_with_set_aside_files.clone();
@@ -55,7 +55,11 @@ pub(super) fn slow_disk_warning(
     nodes: impl Iterator<Item = NodeId>,
 ) -> Option<String> {
     let waits = nodes.filter_map(|id| {
-        let seconds = view.reports.get(&id)?.slow_sync()?.as_secs_f64();
+        let report = view
+            .reports
+            .get(&id)
+            .filter(|report| report.failure.is_none())?;
+        let seconds = report.slow_sync?.as_secs_f64();
         Some(format!("{seconds:.1} s on node {}", id.0))
     });
     let waits = Vec::from_iter(waits).join(", ");
@@ -86,9 +90,8 @@ fn founding_warning(NodeId(id): NodeId, address: &str) -> String {
 fn loss_warning(view: &View) -> Option<String> {
     let (NodeId(id), ranges) = view.possible_loss()?;
     let running = view.reports.values().filter(|report| report.is_running());
-    let reports = running.map(|report| &report.extended);
-    let reports = reports.filter(|details| !details.possibly_lost.is_empty());
-    let latest = reports.map(|details| details.lost_before_seconds.unwrap_or(u64::MAX));
+    let reports = running.filter(|report| !report.possibly_lost.is_empty());
+    let latest = reports.map(|report| report.lost_before_seconds.unwrap_or(u64::MAX));
     let latest = latest.max();
     if latest == Some(u64::MAX) {
         return Some(format!(

@@ -5,11 +5,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLockReadGuard};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
+use ringlab_core::store::supervision::NodeReport;
 use ringlab_disk::directory::StrandedFiles;
 
 use super::reporter::Published;
 use super::transport::Transport;
-use super::{Driver, IdleNode, Job, Mailbox, Node, Report, Reporter, mailbox};
+use super::{Driver, IdleNode, Job, LastTurn, Mailbox, Node, Reporter, mailbox};
 use crate::backend::WriteLog;
 
 /// A node that runs, or once failed to. Dropping the handle stops it.
@@ -90,7 +91,7 @@ impl NodeHandle {
     pub(crate) fn failed(reason: String) -> Self {
         Self {
             mailbox: mailbox::channel().0,
-            report: Published::new(Report::new(Some(reason))),
+            report: Published::new(LastTurn::new(NodeReport::failed(reason))),
             idle: IdleNode::default(),
             write_log: WriteLog::new(),
             thread: None,
@@ -111,9 +112,14 @@ impl NodeHandle {
         &self.write_log
     }
 
-    /// Borrows the latest report. The node cannot finish a turn until it is released.
-    pub(crate) fn report(&self) -> RwLockReadGuard<'_, Report> {
+    /// Borrows what the node last published. It cannot finish a turn until that is released.
+    pub(crate) fn last_turn(&self) -> RwLockReadGuard<'_, LastTurn> {
         self.report.read()
+    }
+
+    /// Copies the node's current report.
+    pub(crate) fn report(&self) -> NodeReport {
+        self.last_turn().current_report()
     }
 
     pub(crate) fn age(&self) -> Duration {

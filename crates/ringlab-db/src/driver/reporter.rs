@@ -1,4 +1,4 @@
-//! Builds a node's [`Report`] on the node's thread, and publishes it.
+//! Builds a node's [`NodeReport`] on the node's thread, and publishes it.
 
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::time::{Duration, Instant};
@@ -6,37 +6,38 @@ use std::time::{Duration, Instant};
 use ringlab_core::store::model::health::Health;
 use ringlab_core::store::protocol::layout::{Layout, Step};
 use ringlab_core::store::storage::RangeSet;
+use ringlab_core::store::supervision::NodeReport;
 use ringlab_core::store::{Event, Outcome, Refusal};
-use ringlab_wire::{ExtendedDetails, LEVEL, RepairDetails};
+use ringlab_wire::LEVEL;
 
 use super::Node;
 use super::event_log::log;
-use super::report::{Report, STALL_MAX, STALL_MIN};
+use super::report::{LastTurn, STALL_MAX, STALL_MIN};
 
 /// The time between measurements of a node's files, which list its directory.
 const MEASUREMENT_INTERVAL: Duration = Duration::from_millis(500);
 
 /// A node's latest report.
 #[derive(Clone)]
-pub(super) struct Published(Arc<RwLock<Report>>);
+pub(super) struct Published(Arc<RwLock<LastTurn>>);
 
 impl Published {
-    pub(super) fn new(report: Report) -> Self {
-        Self(Arc::new(RwLock::new(report)))
+    pub(super) fn new(turn: LastTurn) -> Self {
+        Self(Arc::new(RwLock::new(turn)))
     }
 
-    pub(super) fn read(&self) -> RwLockReadGuard<'_, Report> {
+    pub(super) fn read(&self) -> RwLockReadGuard<'_, LastTurn> {
         self.0.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn write(&self) -> RwLockWriteGuard<'_, Report> {
+    fn write(&self) -> RwLockWriteGuard<'_, LastTurn> {
         self.0.write().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// Collects what a node's next report will say.
 pub(super) struct Reporter {
-    draft: Report,
+    draft: LastTurn,
     published: Published,
     next_measurement: Instant,
     /// Whether the node has had its first input, with which it begins to verify its data.
@@ -45,10 +46,12 @@ pub(super) struct Reporter {
 
 impl Reporter {
     pub(super) fn new(node: &Node) -> (Self, Published) {
-        let mut draft = Report::new(None);
-        draft.settled_keys = node.load().keys;
-        draft.details.level = LEVEL;
-        draft.extended.release = Some(env!("CARGO_PKG_VERSION").to_owned());
+        let draft = LastTurn::new(NodeReport {
+            settled_keys: node.load().keys,
+            release: Some(env!("CARGO_PKG_VERSION").to_owned()),
+            level: LEVEL,
+            ..NodeReport::default()
+        });
         let published = Published::new(draft.clone());
         let mut reporter = Self {
             draft,
@@ -62,11 +65,11 @@ impl Reporter {
     }
 
     pub(super) fn has_failed(&self) -> bool {
-        self.draft.failure.is_some()
+        self.draft.report.failure.is_some()
     }
 
     pub(super) fn start_sync(&mut self, node: &Node) {
-        self.draft.counters.syncs += 1;
+        self.draft.report.counters.syncs += 1;
         let deadline = node.settings().request_deadline;
         self.draft.sync_times.start(Instant::now(), deadline);
     }
@@ -77,7 +80,7 @@ impl Reporter {
 
     pub(super) fn count_outcome(&mut self, outcome: &Outcome) {
         if let Outcome::Refused(Refusal::SiblingsTooLarge { .. }) = outcome {
-            self.draft.details.sibling_bytes_refusals += 1;
+            self.draft.report.counters.sibling_bytes_refusals += 1;
         }
     }
 
@@ -93,99 +96,80 @@ impl Reporter {
 
     pub(super) fn publish(&mut self, node: &Node, is_synced: bool) {
         self.measure_disk(node);
+        self.update_report(node, is_synced);
         let draft = &mut self.draft;
-        // Only synced values of these four fields are published. The server tells an operator that a change
-        // is done, and retires a node's directory, because of them, so a crash must not take them back.
-        if is_synced && !draft.is_disk_full && draft.failure.is_none() {
-            draft.state = node.state();
-            draft.layout = node.layout().cloned();
-            draft.settings = node.versioned_settings();
-            draft.has_deferred_change = node.deferred_change().is_some();
-        }
         let is_member = |layout: &Layout| layout.last_settled().1.ring.node(node.id()).is_some();
-        draft.was_member = draft.was_member || draft.layout.as_ref().is_some_and(is_member);
-        if node.layout().and_then(Layout::change).is_none() {
-            draft.settled_keys = node.load().keys;
-        }
-        let version = node.layout().map_or(0, |layout| layout.stage().version);
-        if std::mem::replace(&mut draft.unsynced_version, version) != version {
-            draft.keys_copied = 0;
-        }
-        draft.load = node.load();
+        draft.was_member = draft.was_member || draft.report.layout.as_ref().is_some_and(is_member);
         draft.largest_record_bytes = node.largest_record_bytes();
-        draft.hints = node.hints();
-        draft.incomplete.clone_from(node.corrupt_ranges());
-        draft.details.is_verifying =
-            node.is_verifying() || !self.has_started && node.layout().is_some();
-        if draft.details.is_verifying {
-            draft.incomplete = RangeSet::default().complement();
+        draft.published = Instant::now();
+        // The copy is made, and the old report dropped, without holding the lock.
+        let mut turn = draft.clone();
+        std::mem::swap(&mut turn, &mut self.published.write());
+    }
+
+    fn update_report(&mut self, node: &Node, is_synced: bool) {
+        let report = &mut self.draft.report;
+        if is_synced && !report.is_disk_full && report.failure.is_none() {
+            report.update_synced(node);
         }
-        draft.details.repair = Some(repair_details(node));
-        draft.unrecoverable.clone_from(node.unrecoverable_ranges());
-        record_possible_loss(node, &mut draft.extended);
-        record_read_failure(node, &mut draft.extended);
-        draft.extended.awaited = node.awaited_nodes();
+        log_changes(report, node);
+        let version = report.unsynced_version;
+        report.update(node);
+        if report.unsynced_version != version {
+            report.keys_copied = 0;
+        }
+        if node.layout().and_then(Layout::change).is_none() {
+            report.settled_keys = report.load.keys;
+        }
+        report.is_verifying |= !self.has_started && node.layout().is_some();
+        if report.is_verifying {
+            report.incomplete = RangeSet::default().complement();
+        }
         let members = node
             .layout()
             .into_iter()
             .flat_map(|layout| layout.reads().nodes());
-        draft.suspects = members
+        report.suspects = members
             .map(|member| member.id)
             .filter(|&id| node.health(id) != Health::Up)
             .collect();
-        draft.published = Instant::now();
-        draft.extended.sync_micros = draft.sync_times.total.as_micros() as u64;
-        let slow_sync = draft.sync_times.slow_sync(draft.published);
-        draft.extended.slow_sync_millis = slow_sync.map(|took| took.as_millis() as u64);
-        // The copy is made, and the old report dropped, without holding the lock.
-        let mut report = draft.clone();
-        std::mem::swap(&mut report, &mut self.published.write());
+        report.counters.sync_time = self.draft.sync_times.total;
     }
 
+    /// Measures the files at intervals, and when a compaction has started or ended since the last report.
     fn measure_disk(&mut self, node: &Node) {
-        let details = &mut self.draft.details;
-        let was_low = std::mem::replace(&mut details.is_low_on_space, node.is_low_on_space());
-        match (was_low, details.is_low_on_space) {
-            (false, true) => tracing::warn!("low on disk space; refusing puts"),
-            (true, false) => tracing::info!("accepting puts again"),
-            _ => {}
-        }
-        let was_compacting = std::mem::replace(&mut details.is_compacting, node.is_compacting());
-        let now = Instant::now();
-        if now < self.next_measurement && was_compacting == details.is_compacting {
+        let (report, now) = (&mut self.draft.report, Instant::now());
+        if now < self.next_measurement && report.is_compacting == node.is_compacting() {
             return;
         }
         self.next_measurement = now + MEASUREMENT_INTERVAL;
         // Without a free file descriptor, the last figures stand.
         if let Ok(usage) = node.disk_usage() {
-            details.live_bytes = usage.live_bytes;
-            details.disk_bytes = usage.disk_bytes;
-            details.available_bytes = usage.available_bytes;
-            self.draft.extended.largest_table_bytes = usage.largest_table_bytes;
+            report.usage = usage;
         }
         if let Ok(files) = node.set_aside_files() {
-            self.draft.extended.set_aside_files = files.len() as u64;
+            report.set_aside_files = files.len() as u64;
         }
     }
 
     pub(super) fn observe(&mut self, event: Event) {
         log(&event);
-        let draft = &mut self.draft;
+        let report = &mut self.draft.report;
         match event {
-            Event::Stored { .. } => draft.counters.writes += 1,
-            Event::Repaired { .. } => draft.counters.read_repairs += 1,
+            Event::Stored { .. } => report.counters.writes += 1,
+            Event::Repaired { .. } => report.counters.read_repairs += 1,
             Event::ExchangeEnded { stats, .. } => {
-                draft.counters.anti_entropy_records += stats.received + stats.sent;
+                report.counters.anti_entropy_records += stats.received + stats.sent;
             }
-            Event::BatchConfirmed { load, .. } => draft.keys_copied += load.keys,
+            Event::BatchConfirmed { load, .. } => report.keys_copied += load.keys,
             Event::StepTaken {
                 version,
                 step: Step::Withdrawn,
             }
-            | Event::ChangeAborted { version } => draft.last_cancelled = Some(version),
-            Event::DiskFull => draft.is_disk_full = true,
-            Event::DiskHasRoom => draft.is_disk_full = false,
-            Event::DiskFailed { reason } => draft.failure = Some(reason),
+            | Event::ChangeAborted { version } => report.last_cancelled = Some(version),
+            Event::DiskFull => report.is_disk_full = true,
+            Event::DiskHasRoom => report.is_disk_full = false,
+            Event::DiskFailed { reason } => report.failure = Some(reason),
             _ => {}
         }
     }
@@ -194,38 +178,27 @@ impl Reporter {
 /// Reports the node as down however its thread ends.
 impl Drop for Reporter {
     fn drop(&mut self) {
-        let failure = &mut self.published.write().failure;
+        let failure = &mut self.published.write().report.failure;
         failure.get_or_insert_with(|| "the node has stopped".to_owned());
     }
 }
 
-fn record_possible_loss(node: &Node, details: &mut ExtendedDetails) {
-    let loss = node.possible_loss();
-    let before = loss.and_then(|loss| Some(loss.before?.as_secs()));
-    if std::mem::replace(&mut details.lost_before_seconds, before) < before {
-        tracing::warn!("acknowledged writes may have been lost; see `ringlab status`");
-    }
-    details.possibly_lost = loss.map(|loss| loss.ranges.clone()).unwrap_or_default();
-}
-
-fn record_read_failure(node: &Node, details: &mut ExtendedDetails) {
-    let failure = node.read_failure();
-    let failure = failure.map(|(error, ranges)| (error.to_string(), ranges.clone()));
-    match (&details.read_failure, &failure) {
-        (None, Some((cause, _))) => tracing::error!(cause, "cannot read a file; retrying"),
-        (Some(_), None) => tracing::info!("no read is failing any more"),
+/// Logs the problems that have begun or ended since the `last` report.
+fn log_changes(last: &NodeReport, node: &Node) {
+    match (last.is_low_on_space, node.is_low_on_space()) {
+        (false, true) => tracing::warn!("low on disk space; refusing puts"),
+        (true, false) => tracing::info!("accepting puts again"),
         _ => {}
     }
-    details.read_failure = failure;
-}
-
-fn repair_details(node: &Node) -> RepairDetails {
-    let status = node.repair_status();
-    let millis = |time: Duration| time.as_millis() as u64;
-    RepairDetails {
-        requested_at_ms: status.requested_at.map(millis),
-        completed_at_ms: status.completed_through.map(millis),
-        peers: status.peers as u64,
-        remaining: status.remaining.iter().map(|peer| peer.0).collect(),
+    let loss = node.possible_loss();
+    if last.lost_before_seconds < loss.and_then(|loss| Some(loss.before?.as_secs())) {
+        tracing::warn!("acknowledged writes may have been lost; see `ringlab status`");
+    }
+    match (&last.read_failure, node.read_failure()) {
+        (None, Some((error, _))) => {
+            tracing::error!(cause = error.to_string(), "cannot read a file; retrying");
+        }
+        (Some(_), None) => tracing::info!("no read is failing any more"),
+        _ => {}
     }
 }

@@ -4,11 +4,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use ringlab_core::store::protocol::layout::{Lead, Stage};
 use ringlab_core::store::{Input, PeerMessage};
-use ringlab_wire::{
-    Call, Contact, ExtendedDetails, Frame, Packet, PeerReport, Reply, Request, Response,
-};
+use ringlab_wire::{Call, Contact, Frame, Packet, PeerReport, Reply, Request, Response};
 use tokio::time::sleep;
 
 use super::outbound::{Session, into_response, unreachable_peer};
@@ -34,8 +31,6 @@ pub(crate) struct Link {
     /// Carries transfers and listings, which would delay them.
     bulk: Lane,
     report: Mutex<Option<Arc<PeerReport>>>,
-    /// The rest of `report`.
-    extended: Mutex<ExtendedDetails>,
     /// Whether the peer is stopping. Held while messages are queued, so that none follows `close`.
     is_closed: Mutex<bool>,
     /// The least number of seconds by which the two clocks differed at the last poll.
@@ -61,7 +56,6 @@ impl Link {
             urgent: Lane::default(),
             bulk: Lane::default(),
             report: Mutex::default(),
-            extended: Mutex::default(),
             is_closed: Mutex::default(),
             skew: Mutex::default(),
             polling: tokio::sync::Mutex::default(),
@@ -110,7 +104,7 @@ impl Link {
             network.learn_all(&report.contacts);
             network.tell_node(Input::PeerClock {
                 peer: self.contact.id,
-                unix_time: report.node.details.unix_seconds.map(Duration::from_secs),
+                unix_time: report.unix_seconds.map(Duration::from_secs),
             });
         }
     }
@@ -123,9 +117,10 @@ impl Link {
             .as_ref()
             .map(|layout| (layout.stage(), layout.lead().cloned()));
         let asked = unix_seconds();
-        let (mut report, extended) = self.fetch_report(known).await?;
-        *lock(&self.extended) = extended;
-        if let Some(time) = report.node.details.unix_seconds {
+        let Reply::Report(mut report) = self.ask(Call::Report(known)).await.ok()? else {
+            return None;
+        };
+        if let Some(time) = report.unix_seconds {
             let (behind, ahead) = (
                 asked.saturating_sub(time),
                 time.saturating_sub(unix_seconds()),
@@ -139,19 +134,6 @@ impl Link {
             report.node.layout = layout;
         }
         Some(lock(&self.report).insert(report.into()).clone())
-    }
-
-    async fn fetch_report(
-        &self,
-        known: Option<(Stage, Option<Lead>)>,
-    ) -> Option<(Box<PeerReport>, ExtendedDetails)> {
-        let Reply::Report(mut report, details, extended) =
-            self.ask(Call::Report(known)).await.ok()?
-        else {
-            return None;
-        };
-        report.node.details = details;
-        Some((report, extended))
     }
 
     /// Sends no more messages, and waits until the peer has all earlier ones.
@@ -173,10 +155,6 @@ impl Link {
 
     pub(crate) fn report(&self) -> Option<Arc<PeerReport>> {
         lock(&self.report).clone()
-    }
-
-    pub(crate) fn extended_details(&self) -> ExtendedDetails {
-        lock(&self.extended).clone()
     }
 
     /// Returns whether the peer is connected, or has been.

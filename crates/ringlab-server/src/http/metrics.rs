@@ -15,10 +15,10 @@ use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 use ringlab_client::{Health, NodeCondition, NodeStatus, OperationKind, Traffic};
+use ringlab_core::store::supervision::Counters;
 use ringlab_db::backend::Usage;
 use ringlab_db::cluster::Cluster;
 use ringlab_db::store::Store;
-use ringlab_wire::{Counters, Details};
 use utoipa_axum::routes;
 
 use super::{AppState, Routes, keys};
@@ -77,27 +77,25 @@ const OPTIONAL_NODE_GAUGES: [NodeMetric<NodeStatus, Option<u64>>; 3] = [
         |node| Some(node.repair.as_ref()?.remaining.len() as u64),
     ),
 ];
-const NODE_COUNTERS: [NodeMetric<(Counters, Details)>; 5] = [
-    ("node_syncs", "Group commits", |(node, _)| node.syncs),
-    (
-        "node_writes",
-        "Writes committed as a replica",
-        |(node, _)| node.writes,
-    ),
+const NODE_COUNTERS: [NodeMetric<Counters>; 5] = [
+    ("node_syncs", "Group commits", |node| node.syncs),
+    ("node_writes", "Writes committed as a replica", |node| {
+        node.writes
+    }),
     (
         "node_read_repairs",
         "Reads that found a stale replica",
-        |(node, _)| node.read_repairs,
+        |node| node.read_repairs,
     ),
     (
         "node_anti_entropy_records",
         "Records exchanged by anti-entropy",
-        |(node, _)| node.anti_entropy_records,
+        |node| node.anti_entropy_records,
     ),
     (
         "node_sibling_bytes_refusals",
         "Coordinated writes that sibling-bytes-max refused",
-        |(_, node)| node.sibling_bytes_refusals,
+        |node| node.sibling_bytes_refusals,
     ),
 ];
 
@@ -362,10 +360,10 @@ fn register_cluster(registry: &mut Registry, cluster: &Cluster) {
         registry.register(name, help, family);
     }
     let sync_time = Family::<NodeLabels, Counter<f64>>::default();
-    for (node, seconds) in cluster.sync_seconds() {
+    for &(node, totals) in &counters {
         sync_time
             .get_or_create(&NodeLabels { node })
-            .inc_by(seconds);
+            .inc_by(totals.sync_time.as_secs_f64());
     }
     registry.register(
         "node_sync_seconds",
@@ -374,10 +372,10 @@ fn register_cluster(registry: &mut Registry, cluster: &Cluster) {
     );
     for (name, help, value) in NODE_COUNTERS {
         let family = Family::<NodeLabels, Counter>::default();
-        for node in &status.nodes {
+        for &(node, totals) in &counters {
             family
-                .get_or_create(&NodeLabels { node: node.id })
-                .inc_by(value(&counters(node.id)));
+                .get_or_create(&NodeLabels { node })
+                .inc_by(value(&totals));
         }
         registry.register(name, help, family);
     }

@@ -4,9 +4,9 @@
 
 mod samples;
 
-use ringlab_wire::{
-    Details, Error, ExtendedDetails, FRAME_BYTES_MAX, Frame, Packet, Reply, Response,
-};
+use std::time::Duration;
+
+use ringlab_wire::{Error, FRAME_BYTES_MAX, Frame, Packet, Reply, Response};
 
 /// The frames in `samples`, one after another. Some of them, such as `Abort`, are in no later fixture.
 const VERSION_1: &[u8] = include_bytes!("../fixtures/v1.bin");
@@ -68,8 +68,7 @@ fn every_kind_of_frame_matches_the_fixture() {
 
 /// A report starts with the fields that the retired response had.
 fn assert_report_has_fields(fields: &[u8]) {
-    let report = samples::peer_report().into();
-    let reply = Reply::Report(report, Details::default(), ExtendedDetails::default());
+    let reply = Reply::Report(samples::peer_report().into());
     let bytes = encode_packet(Packet::Reply(3, reply.into()));
     // A packet's tag takes one more byte.
     assert!(bytes[REPORT_START + 1..].starts_with(fields));
@@ -128,13 +127,30 @@ fn a_report_names_unreadable_files_and_counts_those_set_aside() {
     let Some((Packet::Reply(_, reply), _)) = Packet::decode(REPORT_0_3_0).unwrap() else {
         panic!("the fixture is not a reply");
     };
-    let Reply::Report(_, _, details) = *reply else {
+    let Reply::Report(report) = *reply else {
         panic!("the fixture is not a report");
     };
-    let (cause, ranges) = details.read_failure.unwrap();
+    let (cause, ranges) = report.node.read_failure.unwrap();
     assert_eq!(cause, "cannot read 000000000001.table");
     assert!(ranges.complement().is_empty());
-    assert_eq!(details.set_aside_files, 2);
+    assert_eq!(report.node.set_aside_files, 2);
+}
+
+#[test]
+fn a_stalled_node_is_reported_as_down_with_its_slow_sync() {
+    let mut report = samples::peer_report();
+    let slow_sync = Some(Duration::from_millis(6500));
+    (report.node.failure, report.node.is_stalled) = (None, true);
+    report.node.slow_sync = slow_sync;
+    let bytes = encode_packet(Packet::Reply(0, Reply::Report(report.into()).into()));
+    let Packet::Reply(_, reply) = decode(&bytes) else {
+        panic!("the packet is not a reply");
+    };
+    let Reply::Report(report) = *reply else {
+        panic!("the reply is not a report");
+    };
+    assert_eq!(report.node.outage(), Some("not responding; check its disk"));
+    assert_eq!(report.node.slow_sync, slow_sync);
 }
 
 #[test]

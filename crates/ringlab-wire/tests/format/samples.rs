@@ -20,6 +20,7 @@ use ringlab_core::store::protocol::{
     Difference, ExchangeHeader, ExchangeRefusal, HintId, NewVersion, NodeState, RequestId,
 };
 use ringlab_core::store::storage::{Batch, RangeSet};
+use ringlab_core::store::supervision::{Counters, NodeReport};
 use ringlab_wire::*;
 
 const NODE: NodeId = NodeId(1);
@@ -208,6 +209,7 @@ pub(crate) fn peer_report() -> PeerReport {
         contacts: vec![contact()],
         reaches: vec![NodeId(2)],
         standby: vec!["b:1".into()],
+        unix_seconds: None,
     }
 }
 
@@ -219,7 +221,6 @@ fn node_report() -> NodeReport {
         state: NodeState::Live,
         layout: Some(layout),
         settings: Settings::DEFAULT.without_gossip_and_anti_entropy().into(),
-        details: Details::default(),
         has_deferred_change: true,
         unsynced_version: 5,
         load: LOAD,
@@ -237,7 +238,9 @@ fn node_report() -> NodeReport {
             writes: 15,
             read_repairs: 16,
             anti_entropy_records: 17,
+            ..Counters::default()
         },
+        ..NodeReport::default()
     }
 }
 

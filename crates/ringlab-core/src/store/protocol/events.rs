@@ -372,10 +372,11 @@ pub struct ExchangeStats {
 }
 
 /// A node's membership state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum NodeState {
     /// The node is receiving its ranges and does not serve reads yet.
+    #[default]
     Joining,
     /// The node serves the ranges it owns.
     Live,

@@ -8,7 +8,7 @@ use crate::store::api::{ApiError, ApiResult, Code, Remedy, STOP_BEFORE_FORCE};
 use crate::store::protocol::AdminCommand;
 use crate::store::protocol::layout::{ChangeError, Layout, Placement, Step};
 
-use super::{ClusterState, NodeReport, NodeSummary};
+use super::{ClusterState, NodeReport};
 
 /// A command, and the node to submit it to.
 #[derive(Clone, Debug)]
@@ -19,7 +19,7 @@ pub struct Submission {
     pub command: AdminCommand,
 }
 
-impl<R: NodeReport> ClusterState<R> {
+impl ClusterState {
     /// Returns the node that decides on changes and settings, not counting `lost` nodes.
     ///
     /// # Errors
@@ -63,8 +63,8 @@ impl<R: NodeReport> ClusterState<R> {
     pub fn rescue(&self) -> Option<Submission> {
         let lead = self.layout.lead()?;
         let version = self.layout.stage().version;
-        let has_forgotten = |node: NodeSummary<'_>| {
-            let own = node.layout.and_then(Layout::lead);
+        let has_forgotten = |node: &NodeReport| {
+            let own = node.layout.as_ref().and_then(Layout::lead);
             let is_behind =
                 node.unsynced_version < version || own.is_some_and(|own| own.rank() < lead.rank());
             node.is_serving() && is_behind
@@ -148,10 +148,7 @@ impl<R: NodeReport> ClusterState<R> {
             }
             return Err(ChangeError::Unheard(id).into());
         }
-        match self
-            .serving()
-            .find(|(_, report)| report.summary().is_disk_full)
-        {
+        match self.serving().find(|(_, report)| report.is_disk_full) {
             Some((NodeId(id), _)) => Err(Code::ChangeBlocked.error(format!(
                 "waiting for node {id}, which is out of disk space or file descriptors; free some"
             ))),
@@ -198,7 +195,7 @@ impl<R: NodeReport> ClusterState<R> {
     fn successor(&self) -> ApiResult<NodeId> {
         let version = self.layout.stage().version;
         let candidates = self.all_running().filter_map(|(id, node)| {
-            let layout = node.layout?;
+            let layout = node.layout.as_ref()?;
             if layout.stage().version != version {
                 return None;
             }

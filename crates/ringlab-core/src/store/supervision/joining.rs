@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use crate::ring::{NodeId, NodeSpec, RingError, Weight, Zone};
 
-use super::{ClusterState, NodeReport};
+use super::ClusterState;
 
 /// The pause after a failed join, in which an operator can stop the process or start another change.
 pub const REJOIN_DELAY: Duration = Duration::from_secs(3);
@@ -28,12 +28,12 @@ pub enum JoinProgress {
     Failed,
 }
 
-impl<R: NodeReport> ClusterState<R> {
+impl ClusterState {
     /// Returns how far node `id` has got, after it has run for `elapsed`.
     #[must_use]
     pub fn join_progress(&self, id: NodeId, elapsed: Duration) -> JoinProgress {
-        let node = self.reports.get(&id).map(R::summary);
-        let hints = node.and_then(|node| node.layout.map(|_| node.hints));
+        let node = self.reports.get(&id);
+        let hints = node.and_then(|node| node.layout.as_ref().map(|_| node.hints));
         let is_overdue = elapsed > ADMISSION_TIME_MAX && self.serving().next().is_some();
         if hints.is_none() && !is_overdue {
             return JoinProgress::Unannounced;

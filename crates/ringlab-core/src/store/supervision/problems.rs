@@ -5,7 +5,7 @@ use crate::store::api::{ApiError, Remedy, Surface};
 use crate::store::protocol::layout::{ChangeError, Layout, Step};
 use crate::store::storage::RangeSet;
 
-use super::{ClusterState, NodeReport, NodeSummary};
+use super::{ClusterState, NodeReport};
 
 /// What keeps a node from serving in full.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,7 +66,7 @@ impl Problem {
     }
 }
 
-impl<R: NodeReport> ClusterState<R> {
+impl ClusterState {
     /// Returns the most serious problem of a node.
     #[must_use]
     pub fn problem(&self, id: NodeId) -> Option<Problem> {
@@ -76,7 +76,7 @@ impl<R: NodeReport> ClusterState<R> {
         let problems = [
             (node.is_disk_full, Problem::DiskFull),
             (node.is_verifying, Problem::Verifying),
-            (self.unreadable(id).is_some(), Problem::Unreadable),
+            (node.read_failure.is_some(), Problem::Unreadable),
             (self.is_all_empty(), Problem::AllEmpty),
             (!node.unrecoverable.is_empty(), Problem::Unrecoverable),
             (node.is_low_on_space, Problem::LowOnSpace),
@@ -111,12 +111,12 @@ impl<R: NodeReport> ClusterState<R> {
             return Vec::new();
         };
         let stage = self.layout.stage();
-        let keeps_up = |id: NodeId, node: NodeSummary<'_>| {
+        let keeps_up = |id: NodeId, node: &NodeReport| {
             let lacks_space = node.is_low_on_space && change.targets.contains(&id);
             // Data moves only at the `Announced` step.
             let cannot_receive = stage.step == Step::Announced && lacks_space;
-            let has_reached_step = node.layout.map(Layout::stage) >= Some(stage);
-            let is_intact = node.incomplete.is_empty() && self.unreadable(id).is_none();
+            let has_reached_step = node.layout.as_ref().map(Layout::stage) >= Some(stage);
+            let is_intact = node.incomplete.is_empty() && node.read_failure.is_none();
             has_reached_step && is_intact && !node.is_disk_full && !cannot_receive
         };
         let participants = change
@@ -139,7 +139,7 @@ impl<R: NodeReport> ClusterState<R> {
             .lead()
             .and_then(|lead| self.running(lead.leader));
         match leader {
-            Some(leader) if stragglers.is_empty() => leader.awaited.to_vec(),
+            Some(leader) if stragglers.is_empty() => leader.awaited.clone(),
             _ => stragglers,
         }
     }

@@ -2,7 +2,7 @@
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::AdminCommand;
-use ringlab_core::store::supervision::{NodeReport, Problem};
+use ringlab_core::store::supervision::Problem;
 use ringlab_core::time::Instant;
 
 use super::Run;
@@ -106,12 +106,10 @@ impl Run<'_> {
     /// Runs `ringlab node accept-loss`.
     fn accept_loss(&mut self, node: NodeId) {
         if let Some(report) = self.cluster_state().reports.get(&node) {
-            let (summary, now) = (report.summary(), self.cluster.now());
-            let unrecoverable = summary.unrecoverable.clone();
-            let possibly_lost = summary.possibly_lost.clone();
+            let now = self.cluster.now();
             let before = self.reported_loss_time(node).unwrap_or(now);
-            self.accepted_losses.add(&unrecoverable, now);
-            self.accepted_losses.add(&possibly_lost, before);
+            self.accepted_losses.add(&report.unrecoverable, now);
+            self.accepted_losses.add(&report.possibly_lost, before);
         }
         self.cluster.command(node, AdminCommand::AcceptDataLoss);
     }

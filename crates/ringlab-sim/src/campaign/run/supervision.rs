@@ -6,13 +6,12 @@ use std::time::Duration;
 use ringlab_core::ring::{NodeId, Ring};
 use ringlab_core::store::protocol::layout::{Layout, MembershipChange};
 use ringlab_core::store::supervision::{
-    ClusterState, JoinProgress, LocalReport, REJOIN_DELAY, Submission,
+    ClusterState, JoinProgress, NodeReport, REJOIN_DELAY, Submission,
 };
 use ringlab_core::time::Instant;
 
 use super::Run;
 use crate::campaign::checker::Check;
-use crate::world::cluster::NodeDisk;
 
 /// How often a server checks on its cluster.
 const SUPERVISION_INTERVAL: Duration = Duration::from_millis(250);
@@ -30,10 +29,10 @@ pub(super) enum Joiner {
 
 impl Run<'_> {
     /// Returns what a server that reaches every running node knows of the cluster.
-    pub(super) fn cluster_state(&self) -> ClusterState<LocalReport<'_, NodeDisk>> {
+    pub(super) fn cluster_state(&self) -> ClusterState {
         let reports = self.cluster.nodes().map(|node| {
             let is_running = self.cluster.is_up(node.id()) && !self.cluster.is_paused(node.id());
-            (node.id(), LocalReport::new(node, is_running))
+            (node.id(), NodeReport::of(node, is_running))
         });
         let ring = Ring::new(1).expect("one virtual node is within the limits");
         let unknown = Layout::settled(0, ring.into(), self.trial.setup.settings.quorum_config());

@@ -8,7 +8,7 @@ use ringlab_core::store::api::ApiResult;
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::RequestKind;
 use ringlab_core::store::protocol::layout::Placement;
-use ringlab_core::store::supervision::LocalReport;
+use ringlab_core::store::supervision::NodeReport;
 use ringlab_core::store::{Client, Next, Outcome, Request, RequestId, Sequencer, next_epoch};
 use ringlab_core::time::Instant;
 
@@ -209,7 +209,7 @@ pub(crate) fn placement(cluster: &Cluster) -> Option<&Placement> {
 }
 
 fn pick_coordinator(client: &Client, cluster: &Cluster) -> Option<NodeId> {
-    let fitness = |id| Some(LocalReport::fitness(cluster.node(id)?, cluster.is_up(id)));
+    let fitness = |id| Some(NodeReport::fitness_of(cluster.node(id)?, cluster.is_up(id)));
     let nodes = Vec::from_iter(cluster.nodes().map(Node::id));
     client.pick_coordinator(placement(cluster)?, nodes.into_iter(), |id| {
         fitness(id).unwrap_or_default()

@@ -2,7 +2,7 @@
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::Client;
-use ringlab_core::store::supervision::{Fitness, LocalReport};
+use ringlab_core::store::supervision::{Fitness, NodeReport};
 
 use crate::engine::{COORDINATOR, Engine};
 
@@ -19,8 +19,8 @@ pub(super) fn pick_coordinator(
     engine: &Engine,
 ) -> Option<NodeId> {
     let fitness = |id| match engine.cluster().node(id) {
-        Some(node) if id == COORDINATOR => LocalReport::fitness(node, true),
-        Some(node) if !processes => LocalReport::fitness(node, is_reachable(id, engine)),
+        Some(node) if id == COORDINATOR => NodeReport::fitness_of(node, true),
+        Some(node) if !processes => NodeReport::fitness_of(node, is_reachable(id, engine)),
         _ => Fitness::NotServing,
     };
     let placement = engine.layout().placement();
