@@ -33,7 +33,7 @@ fn settings(n: u32, spread: Spread) -> Settings {
         replication: Replication { n, spread },
         r: 1,
         w: 1,
-        ..Settings::default()
+        ..Settings::DEFAULT.without_gossip_and_anti_entropy()
     }
 }
 
