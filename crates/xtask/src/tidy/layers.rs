@@ -78,10 +78,14 @@ const CRATES: &[(&str, &[&str])] = &[
         "crates/ringlab-server/src/",
         &[
             // The types that the crate's root imports from `ringlab-db`.
-            "Config",
+            "DatabaseConfig",
             "Error",
+            "Peering",
             "Tls",
-            // Its own modules.
+            "valkey",
+            // Its own modules, and the type that the root imports from the first.
+            "config",
+            "Config",
             "validation",
             "http_error",
             "workers",
