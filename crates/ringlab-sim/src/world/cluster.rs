@@ -2,8 +2,11 @@
 //! in simulated time.
 
 mod batches;
+mod callers;
 mod clients;
+mod clocks;
 mod copies;
+mod disks;
 mod held;
 mod hosts;
 mod faults;
@@ -11,6 +14,8 @@ mod founding;
 mod interceptor;
 mod messages;
 mod operator;
+mod pauses;
+mod preloaded;
 mod settings;
 mod startup;
 mod successor;
@@ -23,7 +28,6 @@ mod timers;
 mod wall_clocks;
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,26 +40,28 @@ use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::AppendId;
 use ringlab_core::store::protocol::contents::TimerId;
-use ringlab_core::store::storage::{LsmSettings, RangeSet};
-use ringlab_core::store::{
-    AdminCommand, Effect, Event, Input, Outcome, PeerMessage, RequestId, Timer,
-};
+use ringlab_core::store::storage::LsmSettings;
+use ringlab_core::store::{Effect, Event, Input, Outcome, PeerMessage, RequestId, Timer};
 use ringlab_core::time::Instant;
 
-use crate::world::clock::Clock;
 use crate::world::disk::{DiskOptions, SimulatedDisk};
 use crate::world::history::History;
 use crate::world::network::{Endpoint, Network, NetworkOptions};
 use crate::world::random::SimRng;
 use crate::world::schedule::{Schedule, Slot};
-use crate::world::session::Session;
 
 use self::batches::{Batches, messages_in};
+use self::callers::Callers;
+use self::clocks::Clocks;
+use self::disks::Disks;
 pub(crate) use self::held::HOLD_STEP;
 use self::held::Holding;
 use self::hosts::Host;
 pub(crate) use self::interceptor::Interceptor;
 pub use self::interceptor::Tampered;
+use self::operator::Operator;
+use self::pauses::Pauses;
+use self::preloaded::Preloaded;
 use self::tap::Tapped;
 use self::timers::Timers;
 use self::wall_clocks::WallClocks;
@@ -104,47 +110,27 @@ pub struct InitialState {
 #[derive(Clone, Debug)]
 pub struct Cluster {
     now: Instant,
-    world: WorldOptions,
     settings: Settings,
     store: LsmSettings,
     /// Boxed to keep entries small, because every input looks up its host.
     hosts: SortedMap<NodeId, Box<Host>>,
-    /// Whether nodes keep running after their removal, so that tests can inspect them.
-    keeps_removed_nodes: bool,
-    keyspace: Arc<Keyspace>,
-    /// The ranges of the dataset that no node may restore.
-    destroyed_rows: RangeSet,
+    disks: Disks,
+    preloaded: Preloaded,
+    operator: Operator,
+    callers: Callers,
     seed: u64,
     network: Network,
-    clocks: SortedMap<NodeId, Clock>,
+    pauses: Pauses,
+    clocks: Clocks,
     wall_clocks: WallClocks,
-    /// When each paused node was paused, and the inputs queued for it since.
-    paused: SortedMap<NodeId, (Instant, Vec<Input>)>,
-    /// The size of every disk.
-    disk_bytes: u64,
-    /// Whether a node gives up its unrecoverable data without waiting for an operator.
-    accepts_losses: bool,
-    /// Whether nodes are asked to sync in the background.
-    syncs_in_background: bool,
-    /// Whether nodes flush and compact on a simulated background thread.
-    compacts_in_background: bool,
     /// Present if requests and messages travel in batches.
     batches: Option<Batches>,
-    /// Latency multipliers of slow disks.
-    slow_disks: SortedMap<NodeId, u32>,
-    /// No sync that starts before this instant ends before it, on any disk.
-    disks_resume_at: Instant,
-    /// One client per user.
-    clients: Vec<Session>,
-    /// Pending requests that bypass the client library.
-    direct: BTreeSet<RequestId>,
     holding: Holding,
     schedule: Schedule<ScheduledEvent>,
     timers: Timers,
     rng: SimRng,
     history: History,
     events: Vec<NodeEvent>,
-    replies: Vec<CompletedRequest>,
     /// Buffered observations, or `None` until `record_observations` is called.
     observations: Option<Vec<Observed>>,
     /// Buffered activity, or `None` until `take_tapped` is called.
@@ -297,13 +283,12 @@ impl Cluster {
 
     /// Takes the requests that clients have completed since the last call.
     pub fn take_replies(&mut self) -> Vec<CompletedRequest> {
-        std::mem::take(&mut self.replies)
+        self.callers.take_completed()
     }
 
     /// Returns the time on a node's own clock.
     fn local_time(&self, node: NodeId) -> Instant {
-        let clock = self.clocks.get(&node);
-        clock.map_or(self.now, |clock| clock.read(self.now))
+        self.clocks.read(node, self.now)
     }
 
     fn handle(&mut self, id: NodeId, input: Input) {
@@ -318,11 +303,8 @@ impl Cluster {
         if let Some(epoch) = epoch {
             host.node.set_wall_clock(Instant::ZERO, epoch);
         }
-        if let Some((_, queued)) = self.paused.get_mut(&id) {
-            if queued.len() < faults::PAUSED_INPUTS_MAX {
-                queued.push(input);
-            }
-            return;
+        if self.pauses.contains(id) {
+            return self.pauses.queue(id, input);
         }
         if host.node.layout().is_none()
             && let Some(observations) = &mut self.observations
@@ -339,9 +321,7 @@ impl Cluster {
         }
         let mut effects = std::mem::take(&mut self.effects);
         host.node.step(now, &mut self.rng, input, &mut effects);
-        if self.accepts_losses && !host.node.unrecoverable_ranges().is_empty() {
-            // The simulated operator has no backup to restore.
-            let command = AdminCommand::AcceptDataLoss;
+        if let Some(command) = self.operator.command_for(&host.node) {
             let accept = Input::Admin { id: None, command };
             host.node.step(now, &mut self.rng, accept, &mut effects);
         }
@@ -409,11 +389,8 @@ impl Cluster {
 
     fn set_timer(&mut self, node: NodeId, id: Timer, at: Instant) {
         let due = self
-            .clocks
-            .get(&node)
-            .map_or(at, |clock| clock.to_simulated_time(at));
-        // A fast clock may already be past the deadline. Simulated time must not go backwards.
-        let due = self.schedule.reserve_slot(due.max(self.now));
+            .schedule
+            .reserve_slot(self.clocks.due(node, at, self.now));
         self.timers.set(node, id, due, at);
     }
 

@@ -24,7 +24,7 @@ impl Cluster {
     /// be unique. The outcome appears in [`take_replies`](Self::take_replies).
     pub fn submit(&mut self, user: usize, number: u64, request: Request) {
         let timeout = self.client_timeout();
-        let client = &mut self.clients[user];
+        let client = &mut self.callers.sessions_mut()[user];
         client.set_timeout(timeout);
         let action = client.submit(&mut self.rng, number, request);
         self.apply_client_action(action);
@@ -32,7 +32,7 @@ impl Cluster {
 
     /// Returns a user's client, which holds that user's causal contexts.
     pub const fn client(&mut self, user: usize) -> &mut Session {
-        &mut self.clients.as_mut_slice()[user]
+        &mut self.callers.sessions_mut().as_mut_slice()[user]
     }
 
     /// Sends a request directly to a coordinator, without retries or a timeout. The reply, if any,
@@ -44,14 +44,14 @@ impl Cluster {
 
     /// Sends a direct [`request`](Self::request) with any options.
     pub(crate) fn send_direct(&mut self, coordinator: NodeId, id: RequestId, request: Request) {
-        self.direct.insert(id);
+        self.callers.begin_direct(id);
         self.transmit_request(coordinator, id, request);
     }
 
     /// Like [`send_direct`](Self::send_direct), but never joins a batch, which may be for another
     /// coordinator.
     pub(crate) fn send_alone(&mut self, coordinator: NodeId, id: RequestId, request: Request) {
-        self.direct.insert(id);
+        self.callers.begin_direct(id);
         self.transmit_alone(coordinator, id, request);
     }
 
@@ -80,7 +80,7 @@ impl Cluster {
             kind: RequestKind::Get,
             token: key.token(),
         };
-        self.direct.insert(id);
+        self.callers.begin_direct(id);
         self.record(|| Observed::Requested(coordinator, id, request.clone()));
         self.record(|| Observed::Event(coordinator, began));
         self.record(|| Observed::ReadDirectly(key.clone(), answer.clone()));
@@ -102,12 +102,12 @@ impl Cluster {
 
     /// Stops waiting for the reply to a direct request.
     pub fn abandon_request(&mut self, id: RequestId) {
-        self.direct.remove(&id);
+        self.callers.end_direct(id);
     }
 
     pub(super) fn handle_reply(&mut self, id: RequestId, outcome: Outcome) {
         self.record(|| Observed::Received(id, outcome.clone()));
-        if self.direct.remove(&id) {
+        if self.callers.end_direct(id) {
             self.tap(|| Tapped::Completed(id, outcome));
         } else {
             self.notify_client(id, Some(outcome));
@@ -122,20 +122,18 @@ impl Cluster {
 
     /// Returns whether a client still waits for this request.
     pub(super) fn is_awaited(&self, id: RequestId) -> bool {
-        self.clients
-            .iter()
-            .any(|client| client.is_pending(id.number))
+        self.callers.is_awaited(id.number)
     }
 
     /// Passes a reply or a timeout to the client that waits for it.
     pub(super) fn notify_client(&mut self, id: RequestId, outcome: Option<Outcome>) {
-        let client = self.clients.iter_mut().find(|it| it.is_pending(id.number));
+        let client = self.callers.session_awaiting(id.number);
         let action = client.and_then(|it| it.handle_reply(&mut self.rng, id, outcome));
         self.apply_client_action(action);
     }
 
     pub(super) fn retry_request(&mut self, number: u64) {
-        let client = self.clients.iter_mut().find(|it| it.is_pending(number));
+        let client = self.callers.session_awaiting(number);
         let action = client.and_then(|it| it.retry(&mut self.rng, number));
         self.apply_client_action(action);
     }
@@ -159,7 +157,7 @@ impl Cluster {
             Some(Action::Finish { number, outcome }) => {
                 self.tap(|| Tapped::Answered(number, outcome.clone()));
                 let at = self.now;
-                self.replies.push(CompletedRequest {
+                self.callers.complete(CompletedRequest {
                     at,
                     number,
                     outcome,

@@ -6,16 +6,14 @@ use ringlab_core::store::protocol::contents::Message;
 use ringlab_core::store::storage::RangeSet;
 
 use super::batches::messages_in;
-use super::hosts::Host;
 use super::{Cluster, Node, ScheduledEvent};
 
 impl Cluster {
     /// Removes the preloaded rows in `ranges` from all present and future nodes.
     pub(crate) fn destroy_rows(&mut self, ranges: &RangeSet) {
-        self.destroyed_rows = self.destroyed_rows.union(ranges);
-        for host in self.hosts.values_mut().filter(|host| !host.is_stale) {
-            host.destroy_rows(ranges);
-        }
+        let hosts = self.hosts.values_mut().filter(|host| !host.is_stale);
+        self.preloaded
+            .destroy(ranges, hosts.map(|host| &mut host.node));
     }
 
     /// Iterates over the nodes whose state matches their disk: all but the wiped and not restarted.
@@ -33,8 +31,7 @@ impl Cluster {
                 ScheduledEvent::Input(to, input) if self.is_up(*to) => Some(input),
                 _ => None,
             });
-        let queued = self.paused.values().flat_map(|(_, inputs)| inputs);
-        let packets = sent.chain(queued).filter_map(messages_in);
+        let packets = sent.chain(self.pauses.inputs()).filter_map(messages_in);
         packets
             .flat_map(|(_, messages)| messages)
             .filter_map(|message| match message.contents() {
@@ -43,14 +40,5 @@ impl Cluster {
                 | Message::Hint { key, siblings, .. } => Some((key.clone(), siblings.clone())),
                 _ => None,
             })
-    }
-}
-
-impl Host {
-    pub(super) fn destroy_rows(&mut self, ranges: &RangeSet) {
-        if !ranges.is_empty() {
-            // A failed read leaves only the node's key count too high, until it restarts.
-            let _ = self.node.destroy_preloaded(ranges);
-        }
     }
 }

@@ -8,9 +8,6 @@ use super::{Cluster, Observed, ScheduledEvent};
 use crate::world::clock::Clock;
 use crate::world::network::Network;
 
-/// The most inputs queued for a paused node. Further ones are dropped, as by a full socket buffer.
-pub(super) const PAUSED_INPUTS_MAX: usize = 65_536;
-
 impl Cluster {
     /// Returns the network, for adding and removing faults.
     pub const fn network_mut(&mut self) -> &mut Network {
@@ -46,13 +43,13 @@ impl Cluster {
     /// Pauses a node. All its inputs are queued, including timers and disk syncs.
     pub fn pause(&mut self, node: NodeId) {
         if self.hosts.contains_key(&node) {
-            self.paused.entry(node).or_insert((self.now, Vec::new()));
+            self.pauses.begin(node, self.now);
         }
     }
 
     /// Resumes a paused node and delivers its queued inputs in order.
     pub fn resume(&mut self, node: NodeId) {
-        let Some((since, queued)) = self.paused.remove(&node) else {
+        let Some((since, queued)) = self.pauses.end(node) else {
             return;
         };
         let duration = self.now.since(since);
@@ -71,28 +68,31 @@ impl Cluster {
     /// Returns whether a node's clock is unmodified or has been reset.
     #[must_use]
     pub fn is_clock_accurate(&self, node: NodeId) -> bool {
-        !self.clocks.contains_key(&node)
+        self.clocks.is_accurate(node)
     }
 
     /// Returns whether a node is paused.
     #[must_use]
     pub fn is_paused(&self, node: NodeId) -> bool {
-        self.paused.contains_key(&node)
+        self.pauses.contains(node)
     }
 
     /// Modifies a node's clock and reschedules its timers accordingly.
     pub fn set_clock(&mut self, node: NodeId, change: impl FnOnce(&mut Clock)) {
-        change(self.clocks.entry(node).or_default());
-        for (id, at) in self.timers.for_node(node) {
-            self.set_timer(node, id, at);
-        }
+        self.clocks.modify(node, change);
+        self.reschedule_timers(node);
     }
 
     /// Resets a node's clock to the simulated time.
     pub fn reset_clock(&mut self, node: NodeId) {
-        if self.clocks.contains_key(&node) {
-            self.set_clock(node, |clock| *clock = Clock::default());
-            self.clocks.remove(&node);
+        if self.clocks.reset(node) {
+            self.reschedule_timers(node);
+        }
+    }
+
+    fn reschedule_timers(&mut self, node: NodeId) {
+        for (id, at) in self.timers.for_node(node) {
+            self.set_timer(node, id, at);
         }
     }
 }

@@ -1,6 +1,5 @@
 //! Builds a cluster from its initial state.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ringlab_core::ring::NodeId;
@@ -8,17 +7,22 @@ use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::Input;
 use ringlab_core::store::node::held_ranges;
 use ringlab_core::store::protocol::layout::Layout;
-use ringlab_core::store::storage::{LsmSettings, RangeSet};
+use ringlab_core::store::storage::LsmSettings;
 use ringlab_core::time::Instant;
 
+use super::callers::Callers;
+use super::clocks::Clocks;
+use super::disks::Disks;
 use super::hosts::cells_by_owner;
+use super::operator::Operator;
+use super::pauses::Pauses;
+use super::preloaded::Preloaded;
 use super::timers::Timers;
 use super::{Cluster, InitialState, USERS, WorldOptions};
 use crate::world::history::History;
 use crate::world::network::Network;
 use crate::world::random::SimRng;
 use crate::world::schedule::Schedule;
-use crate::world::session::Session;
 
 impl Cluster {
     /// Starts a cluster as the server does, on disks of `disk_bytes` each.
@@ -31,7 +35,8 @@ impl Cluster {
     ) -> Self {
         let store = LsmSettings::SMALL;
         let mut cluster = Self::without_nodes(&origin, world, now, seed, store);
-        (cluster.disk_bytes, cluster.accepts_losses) = (disk_bytes, false);
+        cluster.disks = Disks::new(world.disk, disk_bytes);
+        cluster.operator = Operator::LeavesLosses;
         cluster.start_founders(origin, 1);
         cluster
     }
@@ -89,7 +94,7 @@ impl Cluster {
             let ranges = held.remove(&id).unwrap_or_default();
             let cells = cells.remove(&id).unwrap_or_default();
             let cells = cells.iter().map(|(key, cell)| (key, cell));
-            let rows = self.shared_rows().map(|keyspace| (keyspace, &ranges));
+            let rows = self.preloaded.rows().map(|keyspace| (keyspace, &ranges));
             host.node
                 .preload(rows, cells)
                 .expect("a new disk has no faults");
@@ -105,9 +110,8 @@ impl Cluster {
         seed: u64,
         store: LsmSettings,
     ) -> Self {
-        let mut cluster = Self {
+        Self {
             now,
-            world,
             settings: origin.settings,
             store,
             schedule: Schedule::default(),
@@ -115,34 +119,22 @@ impl Cluster {
             rng: SimRng::new(seed),
             history: History::default(),
             events: Vec::new(),
-            replies: Vec::new(),
             effects: Vec::new(),
             hosts: SortedMap::new(),
-            keeps_removed_nodes: false,
-            keyspace: origin.keyspace.clone(),
-            destroyed_rows: RangeSet::default(),
             seed,
             network: Network::new(world.network),
-            clocks: SortedMap::new(),
+            disks: Disks::new(world.disk, u64::MAX),
+            preloaded: Preloaded::new(origin.keyspace.clone()),
+            operator: Operator::Automatic,
+            callers: Callers::new(USERS, &origin.coordinators),
+            pauses: Pauses::default(),
+            clocks: Clocks::default(),
             wall_clocks: Default::default(),
-            disk_bytes: u64::MAX,
-            accepts_losses: true,
-            syncs_in_background: false,
-            compacts_in_background: false,
             batches: None,
-            paused: SortedMap::new(),
-            disks_resume_at: Instant::ZERO,
-            slow_disks: SortedMap::new(),
-            clients: vec![Session::default(); USERS],
-            direct: BTreeSet::new(),
             observations: None,
             tapped: None,
             interceptor: None,
             holding: Default::default(),
-        };
-        for client in &mut cluster.clients {
-            client.set_coordinators(origin.coordinators.iter().copied());
         }
-        cluster
     }
 }

@@ -76,7 +76,7 @@ impl Cluster {
             });
             host.node.fork_bytes() + (ring + host.disk.borrow().memory_bytes()) as u64
         };
-        let queued: usize = self.paused.values().map(|(_, inputs)| inputs.len()).sum();
+        let queued = self.pauses.inputs().count();
         let events = (queued + self.pending_events()) * size_of::<ScheduledEvent>();
         self.hosts
             .values()
@@ -97,7 +97,7 @@ impl Cluster {
         host.is_down = true;
         host.unsynced = Unsynced::default();
         host.disk.borrow_mut().crash();
-        self.paused.remove(&node);
+        self.pauses.end(node);
         if let Some(batches) = &mut self.batches {
             batches.handle_crash(node);
         }
@@ -156,17 +156,17 @@ impl Cluster {
 
     /// Returns the size of every disk.
     pub(crate) const fn disk_bytes(&self) -> u64 {
-        self.disk_bytes
+        self.disks.capacity_bytes()
     }
 
     /// Sets the factor by which a node's disk latency is multiplied.
     pub fn slow_disk(&mut self, node: NodeId, factor: u32) {
-        self.slow_disks.insert(node, factor.max(1));
+        self.disks.slow_down(node, factor);
     }
 
     /// Holds the syncs of all disks until `end`, as when the volume that they share stalls.
     pub(crate) fn stall_disks(&mut self, end: Instant) {
-        self.disks_resume_at = self.disks_resume_at.max(end);
+        self.disks.stall_until(end);
     }
 
     pub(super) fn handle_append(&mut self, node: NodeId, id: AppendId, record: Record) {
@@ -180,44 +180,38 @@ impl Cluster {
 
     /// Schedules a sync for when the disk will have written the pending bytes.
     pub(super) fn sync(&mut self, node: NodeId) {
-        let factor = self.slow_disks.get(&node).copied().unwrap_or(1);
         let Some(host) = self.hosts.get_mut_near(&node, node.index()) else {
             return;
         };
         let bytes = std::mem::take(&mut host.unsynced.bytes);
-        let delay = host.disk.borrow().time_to_sync(bytes) * factor;
+        let duration = host.disk.borrow().time_to_sync(bytes);
         let at = if self.completes_syncs_early() {
             self.now
         } else {
-            self.now.max(self.disks_resume_at) + delay
+            self.disks.sync_end(node, self.now, duration)
         };
-        let input = if self.syncs_in_background {
-            Input::StartSync
-        } else {
-            Input::Sync
-        };
+        let input = self.disks.sync_input();
         self.schedule.push(at, ScheduledEvent::Input(node, input));
     }
 
     /// Lets the nodes sync in the background, and so handle other inputs during a sync.
     pub(crate) const fn sync_in_background(&mut self) {
-        self.syncs_in_background = true;
+        self.disks.sync_in_background();
     }
 
     /// Lets present and future nodes flush and compact in the background.
     pub(crate) fn compact_in_background(&mut self) {
-        self.compacts_in_background = true;
+        self.disks.compact_in_background();
         for host in self.hosts.values() {
-            host.disk.borrow_mut().take_tasks();
+            self.disks.attach(&host.disk);
         }
     }
 
-    /// Schedules the end of a background sync. Its duration is random, so that the next sync is
-    /// sometimes due before it ends.
+    /// Schedules the end of a background sync.
     pub(super) fn schedule_sync_end(&mut self, node: NodeId) {
-        let factor = self.slow_disks.get(&node).copied().unwrap_or(1);
-        let at = self.now.max(self.disks_resume_at)
-            + self.world.disk.sync * factor * self.rng.up_to(8) / 4;
+        let at = self
+            .disks
+            .background_sync_end(node, self.now, &mut self.rng);
         let finish = ScheduledEvent::Input(node, Input::FinishSync);
         self.schedule.push(at, finish);
     }
@@ -232,7 +226,7 @@ impl Cluster {
     /// injected, they become durable only later.
     pub(super) fn handle_stored(&mut self, node: NodeId, last: AppendId) {
         if self.completes_syncs_early() {
-            let at = self.now + self.world.disk.sync;
+            let at = self.now + self.disks.sync_latency();
             self.schedule.push(at, ScheduledEvent::Stored(node, last));
         } else {
             self.mark_durable(node, last);

@@ -9,6 +9,30 @@ use ringlab_core::store::{AdminCommand, Input};
 
 use super::{Cluster, Node, Observed};
 
+/// What the simulated operator does without being told.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Operator {
+    /// Shuts down removed nodes. It has no backup to restore, so it gives up unrecoverable data at once.
+    Automatic,
+    /// Shuts down removed nodes, but leaves it to the caller to give up data.
+    LeavesLosses,
+    /// Gives up unrecoverable data, but keeps removed nodes running so that tests can inspect them.
+    #[cfg(feature = "testing")]
+    KeepsRemovedNodes,
+}
+
+impl Operator {
+    /// Returns the command to give `node` in its present state, if any.
+    pub(super) fn command_for(self, node: &Node) -> Option<AdminCommand> {
+        let accepts_loss = self != Self::LeavesLosses && !node.unrecoverable_ranges().is_empty();
+        accepts_loss.then_some(AdminCommand::AcceptDataLoss)
+    }
+
+    const fn shuts_down_removed_nodes(self) -> bool {
+        matches!(self, Self::Automatic | Self::LeavesLosses)
+    }
+}
+
 impl Cluster {
     /// Submits a membership change to a node, after starting any nodes that it adds.
     pub fn admin(&mut self, leader: NodeId, change: MembershipChange) {
@@ -50,7 +74,7 @@ impl Cluster {
     /// Shuts down removed nodes, unless they hold hints or a running node still waits for them in a
     /// change.
     pub(super) fn shut_down_removed(&mut self) {
-        if self.keeps_removed_nodes {
+        if !self.operator.shuts_down_removed_nodes() {
             return;
         }
         let is_awaited_by = |node: &Node, id: NodeId| {

@@ -3,12 +3,8 @@
 //! Nodes start exactly as the server's do. A node knows only what its disk and its peers tell it, reads
 //! its own clock, and is told if its disk was wiped.
 
-use std::cell::RefCell;
-use std::rc::Rc;
-use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::Input;
 use ringlab_core::store::model::settings::Settings;
@@ -20,7 +16,6 @@ use ringlab_core::time::Instant;
 
 use super::hosts::Host;
 use super::{Cluster, Node, NodeDisk};
-use crate::world::disk::{DiskFaults, SimulatedDisk};
 
 /// The Unix time at the start of simulated time, so that timestamps are as large as in production.
 const SERVER_EPOCH: Duration = Duration::from_secs(1_800_000_000);
@@ -68,7 +63,7 @@ impl Cluster {
         if self.hosts.contains_key(&id) {
             return;
         }
-        let disk = self.empty_disk(id);
+        let disk = self.disks.create(id, self.seed);
         let resources = self.resources(disk.clone());
         let mut options = self.start_options(id);
         options.peers = self.contacts();
@@ -79,7 +74,7 @@ impl Cluster {
 
     /// Creates a founding member.
     pub(super) fn founding_host(&mut self, id: NodeId, layout: Layout) -> Host {
-        let disk = self.empty_disk(id);
+        let disk = self.disks.create(id, self.seed);
         let options = self.start_options(id);
         let resources = self.resources(disk.clone());
         let node = Node::create(&options, self.settings, layout, resources);
@@ -105,10 +100,8 @@ impl Cluster {
     }
 
     fn start_host(&mut self, id: NodeId, mut host: Host) {
-        host.destroy_rows(&self.destroyed_rows);
-        if self.compacts_in_background {
-            host.disk.borrow_mut().take_tasks();
-        }
+        self.preloaded.remove_destroyed(&mut host.node);
+        self.disks.attach(&host.disk);
         self.hosts.insert(id, Box::new(host));
         self.handle(id, Input::Start);
         self.connect(id);
@@ -130,30 +123,11 @@ impl Cluster {
         self.hosts.keys().copied().take(CONTACTS_MAX).collect()
     }
 
-    /// Returns the dataset that the nodes share. Servers without one run exactly as real ones do.
-    pub(super) fn shared_rows(&self) -> Option<&Arc<Keyspace>> {
-        (!self.keyspace.is_empty()).then_some(&self.keyspace)
-    }
-
     fn resources(&self, disk: NodeDisk) -> NodeResources<NodeDisk> {
         NodeResources {
-            keyspace: self.shared_rows().cloned(),
+            keyspace: self.preloaded.rows().cloned(),
             store: self.store,
             disk,
         }
     }
-
-    fn empty_disk(&self, id: NodeId) -> NodeDisk {
-        let faults = DiskFaults {
-            capacity_bytes: self.disk_bytes,
-            ..DiskFaults::NONE
-        };
-        let disk = SimulatedDisk::new(self.world.disk, faults, disk_seed(self.seed, id));
-        Rc::new(RefCell::new(disk))
-    }
-}
-
-/// Derives a seed per disk, so that disks fail independently.
-const fn disk_seed(seed: u64, node: NodeId) -> u64 {
-    seed ^ (node.0 as u64 + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15)
 }

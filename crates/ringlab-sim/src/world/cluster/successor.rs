@@ -17,14 +17,13 @@ impl Cluster {
 
     /// Returns the clients, indexed by user.
     pub(crate) const fn clients_mut(&mut self) -> &mut Vec<Session> {
-        &mut self.clients
+        self.callers.sessions_mut()
     }
 
     /// Stops the cluster and returns its clients, once their requests have timed out.
     pub(crate) fn into_clients(mut self) -> Vec<Session> {
         self.remove_hosts(|_| true);
-        let is_busy = |client: &Session| client.in_flight() > 0;
-        while self.clients.iter().any(is_busy) && self.step(Instant(u64::MAX)) {}
-        self.clients
+        while self.callers.has_busy_session() && self.step(Instant(u64::MAX)) {}
+        self.callers.into_sessions()
     }
 }

@@ -8,9 +8,10 @@ use ringlab_core::store::protocol::contents::TimerId;
 use ringlab_core::store::storage::LsmSettings;
 use ringlab_core::time::Instant;
 
+use super::callers::Callers;
 pub use super::interceptor::Interceptor;
+use super::operator::Operator;
 use super::{Cluster, InitialState, ScheduledEvent, WorldOptions};
-use crate::world::session::Session;
 
 #[doc(hidden)]
 impl Cluster {
@@ -28,8 +29,8 @@ impl Cluster {
         seed: u64,
     ) -> Self {
         Self {
-            keeps_removed_nodes: true,
-            clients: vec![Session::default(); users],
+            operator: Operator::KeepsRemovedNodes,
+            callers: Callers::new(users, &[]),
             ..Self::build(origin, world, Instant::ZERO, seed, store, 1)
         }
     }
