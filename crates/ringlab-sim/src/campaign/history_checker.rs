@@ -30,7 +30,7 @@ pub struct HistoryViolation {
 #[must_use]
 pub fn check_history(history: &OperationHistory) -> Vec<HistoryViolation> {
     let mut keys = BTreeMap::<&str, Vec<(usize, &OperationRecord)>>::new();
-    for (index, operation) in history.deeds.iter().enumerate() {
+    for (index, operation) in history.operations.iter().enumerate() {
         let line = OperationHistory::line_of(index);
         keys.entry(&operation.key)
             .or_default()

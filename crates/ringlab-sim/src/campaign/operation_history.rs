@@ -36,7 +36,7 @@ pub struct OperationHistory {
     /// The guarantees that apply.
     pub promises: Guarantees,
     /// The operations, in order of completion.
-    pub deeds: Vec<OperationRecord>,
+    pub operations: Vec<OperationRecord>,
 }
 
 /// An error parsing a history.
@@ -59,7 +59,7 @@ impl OperationHistory {
     /// Forwards errors from `serde_json`, although these types cannot cause any.
     pub fn write(&self) -> Result<String, serde_json::Error> {
         let mut text = serde_json::to_string(&self.promises)? + "\n";
-        for operation in &self.deeds {
+        for operation in &self.operations {
             text += &serde_json::to_string(operation)?;
             text.push('\n');
         }
@@ -100,7 +100,7 @@ impl OperationHistory {
         }
         Ok(Self {
             promises: guarantees,
-            deeds: operations,
+            operations,
         })
     }
 

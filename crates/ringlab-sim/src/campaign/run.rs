@@ -607,7 +607,7 @@ impl<'a> Run<'a> {
             history: (history.events(), history.digest()),
             chronicle: OperationHistory {
                 promises: self.guarantees(),
-                deeds: self.operations_outside_losses(),
+                operations: self.operations_outside_losses(),
             },
             dropped,
             network: self.cluster.network().fault_counts(),

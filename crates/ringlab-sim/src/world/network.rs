@@ -183,7 +183,7 @@ impl Network {
                     counts.lost += 1;
                     copies = 0;
                 }
-                NetworkFault::Spoils { ways, one_in } if hits(ways, *one_in, rng) => {
+                NetworkFault::Corrupts { ways, one_in } if hits(ways, *one_in, rng) => {
                     counts.spoilt += 1;
                     copies = 0;
                 }

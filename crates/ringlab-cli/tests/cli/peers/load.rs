@@ -96,7 +96,7 @@ fn check(operations: Vec<OperationRecord>, final_reads: Vec<OperationRecord>) {
     );
 
     let mut history = OperationHistory {
-        deeds: [operations, final_reads].concat(),
+        operations: [operations, final_reads].concat(),
         ..OperationHistory::default()
     };
     (history.promises.regular, history.promises.exact) = (true, true);
@@ -106,7 +106,7 @@ fn check(operations: Vec<OperationRecord>, final_reads: Vec<OperationRecord>) {
         fs::write(&path, history.write().unwrap()).unwrap();
         panic!("{}: {violations:#?}", path.display());
     }
-    for read in &mut history.deeds[count..] {
+    for read in &mut history.operations[count..] {
         read.what = OperationData::Read(Vec::new());
     }
     assert_ne!(

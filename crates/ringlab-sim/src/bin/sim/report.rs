@@ -82,7 +82,7 @@ pub(crate) fn check(path: &str) -> io::Result<bool> {
     for violation in &violations {
         writeln!(out, "{path}: {violation}")?;
     }
-    let operations = history.deeds.len();
+    let operations = history.operations.len();
     match violations.len() {
         0 => writeln!(out, "{operations} operations, no violations")?,
         count => writeln!(out, "{operations} operations, {count} violations")?,
@@ -115,7 +115,7 @@ fn print_summary(out: &mut impl io::Write, verdict: &Verdict) -> io::Result<()> 
     writeln!(
         out,
         "{} operations, {events} events, history {digest:016x}",
-        verdict.chronicle.deeds.len()
+        verdict.chronicle.operations.len()
     )?;
     let dropped = verdict.dropped;
     writeln!(

@@ -168,7 +168,7 @@ impl Fault {
                 ways: LinkSelector::BetweenNodes,
                 one_in,
             },
-            Self::Corruption(OneIn(one_in)) => NetworkFault::Spoils {
+            Self::Corruption(OneIn(one_in)) => NetworkFault::Corrupts {
                 ways: links,
                 one_in,
             },

@@ -28,7 +28,7 @@ fn json_round_trip() {
             loaded: [("key-0".into(), "1".into())].into(),
             ..Guarantees::default()
         },
-        deeds: vec![
+        operations: vec![
             operation(OperationData::Read(Vec::new()), OperationStatus::Done),
             operation(
                 OperationData::Wrote { value, replaced },

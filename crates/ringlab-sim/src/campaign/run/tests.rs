@@ -327,7 +327,7 @@ fn managed_client_completes_operations() {
     let trials = trials.filter(|trial| trial.setup.has_patron);
     let mut done = [0; 3];
     for trial in trials {
-        let operations = trial.run(&Keep::All).chronicle.deeds;
+        let operations = trial.run(&Keep::All).chronicle.operations;
         let is_managed = |operation: &&OperationRecord| {
             operation.user == trial.setup.users && operation.end == OperationStatus::Done
         };

@@ -46,7 +46,7 @@ pub enum NetworkFault {
         one_in: u32,
     },
     /// Corrupts messages at random. They fail their checksum and are dropped.
-    Spoils {
+    Corrupts {
         /// The affected links.
         ways: LinkSelector,
         /// One message in this many is affected. At least 1.

@@ -34,7 +34,7 @@ fn random_faults_match_their_rate() {
     let (ways, one_in) = (LinkSelector::From(A, B), 4);
     for (fault, expected) in [
         (NetworkFault::Loses { ways, one_in }, MESSAGES * 3 / 4),
-        (NetworkFault::Spoils { ways, one_in }, MESSAGES * 3 / 4),
+        (NetworkFault::Corrupts { ways, one_in }, MESSAGES * 3 / 4),
         (NetworkFault::Doubles { ways, one_in }, MESSAGES * 5 / 4),
     ] {
         let delivered = copies(&send_all(fault.clone(), (A, B)));
