@@ -31,7 +31,7 @@ const STAGE: Stage = Stage {
 const EPOCH: Epoch = Epoch {
     number: 6,
     by: NODE,
-    life: 7,
+    generation: 7,
 };
 const LOAD: Load = Load {
     keys: 8,

@@ -35,7 +35,7 @@ use super::{Node, StartError, StartOptions};
 const FOUNDING_EPOCH: Epoch = Epoch {
     number: 0,
     by: NodeId(0),
-    life: 1,
+    generation: 1,
 };
 
 /// What damage to a range means for the values that remain there.

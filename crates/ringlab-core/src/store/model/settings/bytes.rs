@@ -25,7 +25,7 @@ impl VersionedSettings {
     pub fn encode(&self, out: &mut Vec<u8>) {
         write_varint(out, self.epoch.number);
         write_varint(out, self.epoch.by.0.into());
-        write_varint(out, self.epoch.life);
+        write_varint(out, self.epoch.generation);
         write_varint(out, POSITIONAL as u64);
         for setting in Setting::ALL {
             let value = self.settings.get(setting);
@@ -49,7 +49,7 @@ impl VersionedSettings {
         let epoch = Epoch {
             number: reader.varint()?,
             by: NodeId(u32::try_from(reader.varint()?).map_err(|_| Malformed)?),
-            life: reader.varint()?,
+            generation: reader.varint()?,
         };
         if reader.length()? != POSITIONAL {
             return Err(DecodeError::Malformed);

@@ -20,7 +20,7 @@ pub struct Epoch {
     pub by: NodeId,
     /// That node's process generation. After a restart, the node may have lost a change that its
     /// peers still have.
-    pub life: u64,
+    pub generation: u64,
 }
 
 /// Settings together with their epoch.
@@ -47,7 +47,7 @@ impl VersionedSettings {
             epoch: Epoch {
                 number: self.epoch.number + 1,
                 by,
-                life: generation,
+                generation,
             },
             settings: self.settings.with(values)?,
         })

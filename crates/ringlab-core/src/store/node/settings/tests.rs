@@ -294,7 +294,7 @@ fn rejects_invalid_settings_from_peer() {
         epoch: Epoch {
             number,
             by,
-            life: 0,
+            generation: 0,
         },
         settings,
     };

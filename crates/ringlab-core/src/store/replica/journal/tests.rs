@@ -35,7 +35,7 @@ fn entries() -> Vec<Entry> {
         epoch: Epoch {
             number,
             by,
-            life: 2,
+            generation: 2,
         },
         settings: Settings::DEFAULT,
     };
