@@ -72,7 +72,9 @@ impl Cluster {
             })
         };
         // A key that its primary lacks has not been counted.
-        let stored = nodes.values().map(|it| it.storage().engine().stats().cells);
+        let stored = nodes
+            .values()
+            .map(|it| it.storage().engine().stats().records);
         equal == stored.sum::<u64>() && nodes.values().all(is_delivered)
     }
 }

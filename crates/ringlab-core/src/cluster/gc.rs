@@ -74,7 +74,7 @@ impl Cluster {
 
     fn next_slice(&mut self) -> TokenRange {
         let stats = self.all_nodes().map(|node| node.storage().engine().stats());
-        let stored: u64 = stats.map(|it| it.bytes + it.cells * RECORD_BYTES).sum();
+        let stored: u64 = stats.map(|it| it.bytes + it.records * RECORD_BYTES).sum();
         let first = self.collector.cursor;
         let last = first.saturating_add(u64::MAX / (stored / SLICE_BYTES + 1));
         if first == 0 {

@@ -74,7 +74,7 @@ fn nodes_write_no_tables_whatever_their_memtable_size() {
     for node in cluster.all_nodes() {
         assert_eq!(node.storage().engine().tables(), 0);
         assert_eq!(
-            node.storage().engine().memtable_stats().cells,
+            node.storage().engine().memtable_stats().records,
             node.load().keys
         );
     }

@@ -249,7 +249,7 @@ impl AntiEntropyState {
         let (number, response) = match message {
             AntiEntropyMessage::Differing { number, nodes } => (number, Response::Differing(nodes)),
             AntiEntropyMessage::Records { number, difference } => {
-                (number, Response::Cells(difference))
+                (number, Response::Records(difference))
             }
             AntiEntropyMessage::Pushed { number } => (number, Response::Pushed),
             AntiEntropyMessage::Refused { number, reason } => (number, Response::Refused(reason)),
@@ -314,18 +314,18 @@ pub(crate) fn record_page<C: StorageEngine>(
     storage: &Storage<C>,
     tokens: &RangeSet,
 ) -> Result<RecordPage, C::Error> {
-    let mut cells = Vec::new();
+    let mut records = Vec::new();
     let until = keys::fill(storage, tokens.ranges(), |budget, key, siblings| {
         budget.charge(key.bytes().len() as u64 + siblings.bytes());
-        cells.push((key.clone(), siblings.clone()));
+        records.push((key.clone(), siblings.clone()));
     })?;
-    Ok((cells.into(), until))
+    Ok((records.into(), until))
 }
 
 /// The body of a response to the initiator.
 enum Response {
     Differing(Vec<u32>),
-    Cells(Difference),
+    Records(Difference),
     Pushed,
     Refused(ExchangeRefusal),
 }

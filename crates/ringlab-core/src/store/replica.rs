@@ -296,7 +296,7 @@ impl<D: Disk> Replica<D> {
     /// Requests a sync, and returns an ID that is durable once all earlier writes are.
     pub(crate) fn barrier(&mut self, out: &mut Outbox<'_>) -> AppendId {
         // Appends become durable in order, so an empty one stands for all before it.
-        self.append(Record::Cells([].into()), None, out)
+        self.append(Record::Merge([].into()), None, out)
     }
 
     /// Stores versions whose dots another node assigned, and acknowledges after the next sync. A write
@@ -342,7 +342,7 @@ impl<D: Disk> Replica<D> {
             // Preloaded rows are not on the disk, so only the journal remembers that they arrived.
             self.journal.write(&Entry::Received(held.clone()));
         }
-        for (key, siblings) in &batch.cells {
+        for (key, siblings) in &batch.records {
             // Another source may have sent the record, or this node may already be a replica.
             if self.is_duplicate(key, siblings) {
                 continue;
@@ -374,7 +374,7 @@ impl<D: Disk> Replica<D> {
     ) -> bool {
         let is_complete = self.join_all(&records, out);
         if is_complete {
-            self.append(Record::Cells(records), ack, out);
+            self.append(Record::Merge(records), ack, out);
         }
         is_complete
     }
@@ -488,7 +488,7 @@ impl<D: Disk> Replica<D> {
 
     /// Sends `message` once all earlier writes are durable.
     pub(crate) fn send_after_sync(&mut self, to: NodeId, message: Message, out: &mut Outbox<'_>) {
-        self.append(Record::Cells([].into()), Some((to, message)), out);
+        self.append(Record::Merge([].into()), Some((to, message)), out);
     }
 
     /// Purges the given tombstones, skipping any whose record has changed.
@@ -605,7 +605,7 @@ impl<D: Disk> Replica<D> {
             Some(_) if !self.admits_hint(siblings) => None,
             None => {
                 let merged = self.join(key, siblings)?;
-                Some((Record::Cell(key.clone(), siblings.clone()), Some(merged)))
+                Some((Record::Write(key.clone(), siblings.clone()), Some(merged)))
             }
             Some(intended) => {
                 let record = self.store_hint((key.clone(), intended), siblings, age, out);

@@ -1,6 +1,6 @@
 //! A replica's local storage.
 //!
-//! A *record* (or *cell*, in some names) is a key with its siblings. An engine that implements
+//! A *record* is a key with its siblings. An engine that implements
 //! [`StorageEngine`] stores records in ring order; nodes use [`Lsm`] on top of a [`disk::Disk`].
 //! [`Storage`] wraps an engine, tracks how much data it holds, and overlays its records on an
 //! optional preloaded dataset that all nodes share.

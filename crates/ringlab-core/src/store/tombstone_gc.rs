@@ -106,8 +106,8 @@ impl Candidate {
 struct PendingCheck {
     number: u64,
     stage: Stage,
-    cells: Arc<[(Key, Siblings)]>,
-    /// For each entry of `cells`, the nodes that have not confirmed it.
+    records: Arc<[(Key, Siblings)]>,
+    /// For each entry of `records`, the nodes that have not confirmed it.
     waiting: Vec<SortedSet<NodeId>>,
     /// Whether more tombstones were due than fit into this check.
     has_more: bool,
@@ -156,29 +156,29 @@ impl Collector {
             return;
         };
         let from = self.cursor;
-        let Some(Tombstones { cells, until }) = scan(from) else {
+        let Some(Tombstones { records, until }) = scan(from) else {
             return;
         };
         self.cursor = until.map_or(Token(0), |last| Token(last.0.wrapping_add(1)));
         let local = out.id;
         let is_primary = |key: &Key| layout.reads().primary(key.token()) == Some(local);
-        let found = cells.into_iter().filter(|(key, _)| is_primary(key));
-        let found: Vec<_> = found.map(|cell| (digest_of(&cell), cell)).collect();
+        let found = records.into_iter().filter(|(key, _)| is_primary(key));
+        let found: Vec<_> = found.map(|record| (digest_of(&record), record)).collect();
         self.track(from, until.unwrap_or(Token(u64::MAX)), &found, out.now);
         let is_due = |digest: &Digest| {
             let candidate = self.candidates.get(digest);
             candidate.is_some_and(|candidate| candidate.is_due(context.grace, out.now))
         };
         let due = found.into_iter().filter(|(digest, _)| is_due(digest));
-        let due: Vec<Tombstone> = due.map(|(_, cell)| cell).collect();
-        let cells = first_batch(&due);
-        let has_more = cells.len() < due.len();
-        if has_more && let Some((key, _)) = cells.last() {
+        let due: Vec<Tombstone> = due.map(|(_, record)| record).collect();
+        let records = first_batch(&due);
+        let has_more = records.len() < due.len();
+        if has_more && let Some((key, _)) = records.last() {
             // Resume after this batch even if its check fails, so that the rest are not starved.
             self.cursor = Token(key.token().0.wrapping_add(1));
         }
-        if !cells.is_empty() {
-            self.start_check(layout, cells, has_more, out);
+        if !records.is_empty() {
+            self.start_check(layout, records, has_more, out);
         }
     }
 
@@ -205,7 +205,7 @@ impl Collector {
                 continue;
             };
             if waiting.remove(&from) && waiting.is_empty() {
-                confirmed.push(pending.cells[index].clone());
+                confirmed.push(pending.records[index].clone());
             }
         }
         if pending.has_more && !confirmed.is_empty() {
@@ -265,7 +265,7 @@ impl Collector {
     fn start_check(
         &mut self,
         layout: &Layout,
-        cells: Arc<[(Key, Siblings)]>,
+        records: Arc<[(Key, Siblings)]>,
         has_more: bool,
         out: &mut Outbox<'_>,
     ) {
@@ -277,18 +277,18 @@ impl Collector {
             let check = TombstoneGcMessage::Check {
                 number,
                 stage,
-                tombstones: cells.clone(),
+                tombstones: records.clone(),
             };
             out.send(node, Message::TombstoneGc(check));
         }
         out.observe(Event::TombstoneCheckBegan {
-            keys: cells.len() as u64,
+            keys: records.len() as u64,
         });
         self.pending = Some(PendingCheck {
             number,
             stage,
-            waiting: vec![nodes; cells.len()],
-            cells,
+            waiting: vec![nodes; records.len()],
+            records,
             has_more,
         });
     }
@@ -304,20 +304,20 @@ fn pass_interval(records: u64) -> Duration {
     (PASS_TIME / rounds).max(EXPIRY_INTERVAL)
 }
 
-fn digest_of((key, cell): &Tombstone) -> Digest {
-    (key.token(), merkle::record_digest(key, cell))
+fn digest_of((key, record): &Tombstone) -> Digest {
+    (key.token(), merkle::record_digest(key, record))
 }
 
-/// Returns the longest prefix of `cells` that fits into one check.
-fn first_batch(cells: &[Tombstone]) -> Arc<[Tombstone]> {
+/// Returns the longest prefix of `records` that fits into one check.
+fn first_batch(records: &[Tombstone]) -> Arc<[Tombstone]> {
     let mut bytes = 0;
     let fits = |(key, _): &&Tombstone| {
         let fits = bytes < BYTES_PER_CHECK_MAX;
         bytes += key.bytes().len() as u64;
         fits
     };
-    let cells = cells.iter().take(TOMBSTONES_PER_CHECK_MAX);
-    cells.take_while(fits).cloned().collect()
+    let records = records.iter().take(TOMBSTONES_PER_CHECK_MAX);
+    records.take_while(fits).cloned().collect()
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use super::*;
 struct DirectoryFixture(TempDir);
 
 impl EngineFixture for DirectoryFixture {
-    type Cells = Lsm<Directory>;
+    type Engine = Lsm<Directory>;
 
     fn open(&mut self) -> Result<Lsm<Directory>, String> {
         let disk = Directory::open(self.0.path()).map_err(|error| error.to_string())?;

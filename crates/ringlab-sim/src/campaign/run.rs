@@ -168,7 +168,7 @@ impl Trial {
             ring: ring.expect("node ids and names are distinct"),
             settings: setup.settings,
             keyspace: Arc::default(),
-            cells: self.initial_records().collect(),
+            records: self.initial_records().collect(),
             coordinators: Vec::new(),
         };
         let mut cluster = Cluster::like_server(
@@ -624,8 +624,8 @@ fn dropped(context: &CheckContext<'_>) -> usize {
     };
     let count_for_key = |(key, past): (&Key, &KeyHistory)| {
         let primary = placement.ring.primary(key.token())?;
-        let cell = context.cluster.node(primary)?.cell(key)?;
-        Some(past.dropped_from(&cell))
+        let record = context.cluster.node(primary)?.cell(key)?;
+        Some(past.dropped_from(&record))
     };
     context.oracle.keys().filter_map(count_for_key).sum()
 }

@@ -194,7 +194,7 @@ pub(super) fn initial_state(
         ring: ring.clone(),
         settings: settings.unwrap_or_else(|_| unreachable!("the spec was validated")),
         keyspace: contents.keyspace().clone(),
-        cells: records.into_iter().collect(),
+        records: records.into_iter().collect(),
         coordinators: vec![COORDINATOR],
     }
 }

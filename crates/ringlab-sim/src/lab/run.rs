@@ -447,10 +447,10 @@ impl Run {
     fn observe_disks(&mut self) {
         for entry in &self.tapped {
             match entry {
-                Tapped::Appended(_, Record::Cell(key, record)) => {
+                Tapped::Appended(_, Record::Write(key, record)) => {
                     self.engine.observe_write(key, record);
                 }
-                Tapped::Appended(_, Record::Cells(records)) => {
+                Tapped::Appended(_, Record::Merge(records)) => {
                     for (key, record) in &**records {
                         self.engine.observe_write(key, record);
                     }

@@ -94,7 +94,7 @@ pub struct InitialState {
     /// The preloaded dataset.
     pub keyspace: Arc<Keyspace>,
     /// Records written on top of the dataset.
-    pub cells: Vec<(Key, Siblings)>,
+    pub records: Vec<(Key, Siblings)>,
     /// The nodes that clients send requests to.
     pub coordinators: Vec<NodeId>,
 }

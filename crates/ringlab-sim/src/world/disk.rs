@@ -34,13 +34,14 @@ impl DiskOptions {
     #[must_use]
     pub fn bytes_of(record: &Record) -> u64 {
         match record {
-            Record::Cell(key, siblings) | Record::Hint((key, _), siblings) => {
+            Record::Write(key, siblings) | Record::Hint((key, _), siblings) => {
                 key.bytes().len() as u64 + siblings.bytes()
             }
             Record::HintGone((key, _)) => key.bytes().len() as u64,
-            Record::Forgotten(cells) | Record::Cells(cells) => {
-                let bytes = |(key, cell): &(Key, Siblings)| key.bytes().len() as u64 + cell.bytes();
-                cells.iter().map(bytes).sum()
+            Record::Forgotten(records) | Record::Merge(records) => {
+                let bytes =
+                    |(key, record): &(Key, Siblings)| key.bytes().len() as u64 + record.bytes();
+                records.iter().map(bytes).sum()
             }
             Record::Batch(batch) => batch.load.bytes,
             Record::Step(_) | Record::Released(_) => 0,

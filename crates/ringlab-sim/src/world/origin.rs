@@ -37,7 +37,7 @@ pub(crate) fn steady_cluster(ring: Ring, settings: Settings) -> Cluster {
         ring,
         settings,
         keyspace: Arc::new(KeyspaceBuilder::new(0).finish()),
-        cells: Vec::new(),
+        records: Vec::new(),
         coordinators: Vec::new(),
     };
     let world = WorldOptions {

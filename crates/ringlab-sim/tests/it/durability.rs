@@ -34,8 +34,8 @@ fn put(cluster: &mut TestCluster, key: &Key, number: u64) -> Outcome {
 }
 
 fn holds(cluster: &TestCluster, node: NodeId, key: &Key, number: u64) -> bool {
-    let cell = cluster.node(node).cell(key);
-    cell.is_some_and(|cell| cell.values().any(|held| *held == value(number)))
+    let record = cluster.node(node).cell(key);
+    record.is_some_and(|record| record.values().any(|held| *held == value(number)))
 }
 
 /// Returns the names of the table files on a disk, oldest first.

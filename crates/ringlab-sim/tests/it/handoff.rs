@@ -48,8 +48,8 @@ fn answer(outcome: &Outcome) -> &Answer {
 }
 
 fn holds(cluster: &TestCluster, node: NodeId, key: &Key, number: u64) -> bool {
-    let cell = cluster.node(node).cell(key).unwrap();
-    cell.values().any(|held| *held == value(number))
+    let record = cluster.node(node).cell(key).unwrap();
+    record.values().any(|held| *held == value(number))
 }
 
 fn hints(cluster: &TestCluster) -> usize {

@@ -80,7 +80,7 @@ impl TestCluster {
             ring: Ring::with_nodes(16, specs).unwrap(),
             settings,
             keyspace: keyspace.clone(),
-            cells: Vec::new(),
+            records: Vec::new(),
             coordinators: Vec::new(),
         };
         let mut rng = SimRng::new(setup.seed);

@@ -233,8 +233,8 @@ fn returning_lost_node_delivers_hints() {
         let node = cluster.node(holder);
         assert_eq!((node.state(), node.hints()), (NodeState::Removed, 0));
         for owner in cluster.owners(&key) {
-            let cell = cluster.node(owner).cell(&key).unwrap();
-            assert!(cell.values().any(|held| *held == value(7)), "{owner:?}");
+            let record = cluster.node(owner).cell(&key).unwrap();
+            assert!(record.values().any(|held| *held == value(7)), "{owner:?}");
         }
         cluster
     });

@@ -82,9 +82,9 @@ fn purged_key_can_be_rewritten() {
 
         execute(&mut cluster, Request::put(key.clone(), value(2)));
         assert_eq!(values(&cluster, &key), 3);
-        let cell = cluster.node(cluster.owners(&key)[0]).cell(&key).unwrap();
+        let record = cluster.node(cluster.owners(&key)[0]).cell(&key).unwrap();
         assert_eq!(
-            cell.versions().len(),
+            record.versions().len(),
             1,
             "the purged tombstone is not a sibling"
         );

@@ -117,7 +117,7 @@ fn background() -> Vec<Message> {
 #[rustfmt::skip]
 fn membership() -> Vec<MembershipMessage> {
     use MembershipMessage as M;
-    let (version, number, ranges, cells) = (5, 3, tokens(), records());
+    let (version, number, ranges, records) = (5, 3, tokens(), records());
     vec![
         M::ChangeRequest(change().wanted.clone().into()),
         M::Refused(ChangeError::Unheard(NODE)),
@@ -133,7 +133,7 @@ fn membership() -> Vec<MembershipMessage> {
         M::Stream { version },
         M::Streaming { version },
         M::Streamed { version },
-        M::Batch(Batch { version, number, ranges, loaded: None, cells, load: LOAD }.into()),
+        M::Batch(Batch { version, number, ranges, loaded: None, records, load: LOAD }.into()),
         M::BatchStored { version, number },
         M::Poll { generation: 7, stage: STAGE },
         M::PollReply { generation: 7, stage: Some(STAGE) },
@@ -149,7 +149,7 @@ fn anti_entropy() -> Vec<AntiEntropyMessage> {
         Digests { header, height: 1, digests: vec![(2, u64::MAX)] },
         Differing { number, nodes: vec![2] },
         Keys { header, tokens: tokens(), keys: vec![(key(), 4)] },
-        Records { number, difference: Difference { until, cells: records(), lacking: vec![key()] } },
+        Records { number, difference: Difference { until, records: records(), lacking: vec![key()] } },
         Push { header, records: records().into() },
         Pushed { number },
         Fetch { number, tokens: RangeSet::default().complement() },

@@ -107,7 +107,7 @@ impl Exchange {
             (Response::Differing(nodes), Phase::Digests { differing, .. }) => {
                 differing.extend(nodes)
             }
-            (Response::Cells(difference), Phase::Keys { .. }) => {
+            (Response::Records(difference), Phase::Keys { .. }) => {
                 return self.apply_difference(difference, replica, out);
             }
             // The acknowledgement of a push carries no data.
@@ -240,11 +240,11 @@ impl Exchange {
             None => std::mem::take(after_page),
         };
         to_push.extend(difference.lacking);
-        if difference.cells.is_empty() {
+        if difference.records.is_empty() {
             return Ok(());
         }
-        self.stats.received += difference.cells.len() as u64;
-        let records: Arc<[_]> = difference.cells.into();
+        self.stats.received += difference.records.len() as u64;
+        let records: Arc<[_]> = difference.records.into();
         replica.repair(records.clone(), None, out);
         for (key, remote) in &*records {
             let local = replica.get(key).ok_or(ExchangeRefusal::Unreadable)?;

@@ -54,12 +54,12 @@ pub(super) fn compare<C: StorageEngine>(
 ) -> Result<Difference, C::Error> {
     // A key's digest is taken once the key has been found here.
     let mut digests = SortedMap::from_iter(remote.iter().map(|(key, digest)| (key, Some(*digest))));
-    let mut cells = Vec::new();
+    let mut records = Vec::new();
     let until = fill(storage, tokens.ranges(), |budget, key, siblings| {
         let digest = record_digest(key, siblings);
         if digest != 0 && digests.get_mut(key).and_then(Option::take) != Some(digest) {
             budget.charge(key.bytes().len() as u64 + siblings.bytes());
-            cells.push((key.clone(), siblings.clone()));
+            records.push((key.clone(), siblings.clone()));
         }
     })?;
     digests.retain(|_, digest| digest.is_some());
@@ -67,7 +67,7 @@ pub(super) fn compare<C: StorageEngine>(
     Ok(Difference {
         until,
         lacking: digests.into_keys().filter(compared).cloned().collect(),
-        cells,
+        records,
     })
 }
 
@@ -98,15 +98,15 @@ pub(super) fn take_records<C: StorageEngine>(
     keys: &mut VecDeque<Key>,
 ) -> Result<Arc<[(Key, Siblings)]>, C::Error> {
     let mut budget = MessageBudget::default();
-    let mut cells = Vec::new();
+    let mut records = Vec::new();
     while !budget.is_full()
         && let Some(key) = keys.pop_front()
     {
         let siblings = storage.try_get(&key)?;
         budget.charge(key.bytes().len() as u64 + siblings.bytes());
-        cells.push((key, siblings));
+        records.push((key, siblings));
     }
-    Ok(cells.into())
+    Ok(records.into())
 }
 
 /// Tracks how much of a message's capacity is used.

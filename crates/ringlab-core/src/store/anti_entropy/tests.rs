@@ -57,7 +57,7 @@ struct KeyHistory {
     read: [bool; 3],
 }
 
-fn cells(max_keys: usize) -> impl Strategy<Value = Vec<KeyHistory>> {
+fn records(max_keys: usize) -> impl Strategy<Value = Vec<KeyHistory>> {
     let writes = || any::<[bool; 3]>();
     let same = (any::<u16>(), writes(), writes()).prop_map(|(key, has, read)| {
         let has = [has, has];
@@ -71,9 +71,9 @@ fn cells(max_keys: usize) -> impl Strategy<Value = Vec<KeyHistory>> {
     vec(prop_oneof![3 => same, 1 => any], 0..max_keys)
 }
 
-fn storages(cells: &[KeyHistory]) -> [Storage; 2] {
+fn storages(records: &[KeyHistory]) -> [Storage; 2] {
     let mut storages = [Storage::default(), Storage::default()];
-    for KeyHistory { key, has, read } in cells {
+    for KeyHistory { key, has, read } in records {
         let key = Key::new(&key.to_le_bytes()).unwrap();
         let mut written = Siblings::default();
         let actor = Actor::default();
@@ -198,7 +198,7 @@ impl NodePair {
         }
     }
 
-    fn cells(&self, node: usize) -> Vec<(Key, Siblings)> {
+    fn records(&self, node: usize) -> Vec<(Key, Siblings)> {
         self.storage(node).try_records().unwrap()
     }
 
@@ -208,8 +208,8 @@ impl NodePair {
 }
 
 fn keys_of(storages: &[Storage; 2]) -> BTreeSet<Key> {
-    let cells = storages.iter().flat_map(Storage::records);
-    cells.map(|(key, _)| key.clone()).collect()
+    let records = storages.iter().flat_map(Storage::records);
+    records.map(|(key, _)| key.clone()).collect()
 }
 
 /// Returns the number of differing buckets and the number of keys in them.
@@ -230,11 +230,11 @@ fn difference(storages: &[Storage; 2], buckets: u32) -> (u64, u64) {
 }
 
 fn check_convergence(
-    (cells, exponent): (Vec<KeyHistory>, u32),
+    (records, exponent): (Vec<KeyHistory>, u32),
     tamper: fn(AntiEntropyMessage) -> Option<AntiEntropyMessage>,
 ) -> Result<(), TestCaseError> {
     let buckets = 1 << exponent;
-    let before = storages(&cells);
+    let before = storages(&records);
     let (differing, keys_in_differing) = difference(&before, buckets);
     let mut pair = NodePair::new(before.clone(), [buckets; 2]);
     pair.tamper = tamper;
@@ -293,7 +293,7 @@ fn check_in_sync(pair: &mut NodePair) -> Result<(), TestCaseError> {
 #[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn one_exchange_converges_both_replicas() {
     let test = "one_exchange_converges_both_replicas";
-    holds(test, 256, (cells(60), 0_u32..12), |input| {
+    holds(test, 256, (records(60), 0_u32..12), |input| {
         check_convergence(input, Some)
     });
 }
@@ -315,9 +315,9 @@ fn catches_incomplete_and_wasteful_exchanges() {
     let only_pushes: fn(AntiEntropyMessage) -> Option<AntiEntropyMessage> = |message| match message
     {
         AntiEntropyMessage::Records { number, difference } => {
-            let cells = Vec::new();
+            let records = Vec::new();
             let difference = Difference {
-                cells,
+                records,
                 ..difference
             };
             Some(AntiEntropyMessage::Records { number, difference })
@@ -338,13 +338,13 @@ fn catches_incomplete_and_wasteful_exchanges() {
                 number,
                 mut difference,
             } => {
-                difference.cells = vec![difference.cells; 3].concat();
+                difference.records = vec![difference.records; 3].concat();
                 Some(AntiEntropyMessage::Records { number, difference })
             }
             other => Some(other),
         };
     for bug in [only_pulls, only_pushes, first_bucket_only, sends_duplicates] {
-        assert!(is_broken(256, (cells(60), 0_u32..12), |input| {
+        assert!(is_broken(256, (records(60), 0_u32..12), |input| {
             check_convergence(input, bug)
         }));
     }
@@ -353,12 +353,12 @@ fn catches_incomplete_and_wasteful_exchanges() {
 /// Returns `number` keys that exist only on node `side`.
 fn one_sided_keys(number: u16, side: usize) -> Vec<KeyHistory> {
     let has = |node| [node == side, false, false];
-    let cell = |key| KeyHistory {
+    let record = |key| KeyHistory {
         key,
         has: [has(0), has(1)],
         read: [false; 3],
     };
-    (0..number).map(cell).collect()
+    (0..number).map(record).collect()
 }
 
 #[test]
@@ -372,7 +372,7 @@ fn pages_large_differences() {
             assert_eq!(end, ExchangeEnd::Done);
             let transferred = [tally.sent, tally.received];
             assert_eq!(transferred, [keys * (1 - side as u64), keys * side as u64]);
-            assert!(pair.cells(0) == pair.cells(1));
+            assert!(pair.records(0) == pair.records(1));
             let max_requests = 6 * (2 - side as u64) + u64::from(buckets / 16) / 64 + 4;
             assert!(tally.asked <= max_requests, "{tally:?}");
         }
@@ -384,14 +384,14 @@ fn pages_large_differences() {
 fn respects_message_byte_limit() {
     let mut storage = Storage::default();
     for number in 0..20_u8 {
-        let mut cell = Siblings::default();
+        let mut record = Siblings::default();
         let dot = Dot {
             actor: Actor::default(),
             counter: 1,
         };
         let value = Value::new(&vec![number; 1 << 20]).unwrap();
-        cell.write(dot, VersionVector::default(), Some(value));
-        storage.join(&Key::new(&[number]).unwrap(), &cell);
+        record.write(dot, VersionVector::default(), Some(value));
+        storage.join(&Key::new(&[number]).unwrap(), &record);
     }
     for storages in [
         [storage.clone(), Storage::default()],
@@ -437,7 +437,7 @@ fn next_exchange_recovers_from_lost_message() {
         );
         pair.tamper = Some;
         assert_eq!(pair.exchange().0, ExchangeEnd::Done);
-        assert!(pair.cells(0) == pair.cells(1));
+        assert!(pair.records(0) == pair.records(1));
     }
 }
 
@@ -524,8 +524,8 @@ fn finds_writes_made_between_exchanges() {
         }
         let (end, tally) = pair.exchange();
         assert_eq!((end, tally.differing), (ExchangeEnd::Done, differing));
-        assert!(pair.cells(0) == pair.cells(1));
+        assert!(pair.records(0) == pair.records(1));
         check_in_sync(&mut pair).unwrap();
     }
-    assert_eq!(pair.cells(0).len(), 5);
+    assert_eq!(pair.records(0).len(), 5);
 }

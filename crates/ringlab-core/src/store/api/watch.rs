@@ -61,10 +61,10 @@ impl Watch {
     /// Returns the keys whose state may have changed when a replica has appended `record`.
     pub fn keys_written(record: &Record) -> impl Iterator<Item = &Key> {
         let (one, many) = match record {
-            Record::Cell(key, _) => (Some(key), &[][..]),
-            Record::Cells(records) => (None, &records[..]),
+            Record::Write(key, _) => (Some(key), &[][..]),
+            Record::Merge(records) => (None, &records[..]),
             // A transfer can spread a failed write that no read has seen.
-            Record::Batch(batch) => (None, &batch.cells[..]),
+            Record::Batch(batch) => (None, &batch.records[..]),
             _ => (None, &[][..]),
         };
         one.into_iter().chain(many.iter().map(|(key, _)| key))

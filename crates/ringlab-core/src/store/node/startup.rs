@@ -203,14 +203,14 @@ impl<D: Disk> Node<D> {
     pub fn preload<'a>(
         &mut self,
         rows: Option<(&Arc<Keyspace>, &RangeSet)>,
-        cells: impl IntoIterator<Item = (&'a Key, &'a Siblings)>,
+        records: impl IntoIterator<Item = (&'a Key, &'a Siblings)>,
     ) -> Result<(), OpenError> {
         let storage = self.replica.storage_mut();
         if let Some((keyspace, held)) = rows {
             storage.try_hold(keyspace, held)?;
         }
-        for (key, cell) in cells {
-            storage.try_join(key, cell)?;
+        for (key, record) in records {
+            storage.try_join(key, record)?;
         }
         storage.engine_mut().sync()?;
         Ok(())

@@ -267,8 +267,8 @@ fn declines_unowned_key_unless_sender_is_ahead() {
     handle(&mut node, from(3, write(foreign.clone(), 2)));
     assert_eq!(node.storage().try_records().unwrap().len(), 0);
     handle(&mut node, from(3, replicate(foreign, 2)));
-    let cells = node.storage().try_records().unwrap();
-    assert_eq!(cells.len(), 1, "a sender with a later layout is trusted");
+    let records = node.storage().try_records().unwrap();
+    assert_eq!(records.len(), 1, "a sender with a later layout is trusted");
 }
 
 /// The sender may have lost the change that removed this node and moved the key elsewhere.

@@ -41,7 +41,7 @@ impl<D: Disk> Node<D> {
         if context.layout.is_some() && replica.is_scanning_tombstones() {
             out.set_timer(TimerId::TombstoneGc, out.now + SLICE_INTERVAL);
         } else {
-            let records = replica.storage().engine().stats().cells;
+            let records = replica.storage().engine().stats().records;
             collector.hasten_if_behind(context.grace, records, out);
         }
     }

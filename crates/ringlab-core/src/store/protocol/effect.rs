@@ -72,7 +72,7 @@ pub struct AppendId(pub u64);
 #[derive(Clone, Debug)]
 pub enum Record {
     /// A key with all its siblings.
-    Cell(Key, Siblings),
+    Write(Key, Siblings),
     /// A hint for an unreachable replica.
     Hint((Key, NodeId), Siblings),
     /// The removal of a delivered or expired hint.
@@ -80,7 +80,7 @@ pub enum Record {
     /// Tombstones to purge, each only if it is unchanged.
     Forgotten(Arc<[(Key, Siblings)]>),
     /// Records from another replica, to be merged with the local ones.
-    Cells(Arc<[(Key, Siblings)]>),
+    Merge(Arc<[(Key, Siblings)]>),
     /// Preloaded rows and records transferred from an old owner.
     Batch(Arc<Batch>),
     /// The node took a step of a membership change.

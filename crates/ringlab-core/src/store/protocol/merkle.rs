@@ -71,10 +71,10 @@ pub enum ScopeMismatch {
 /// let (many, few) = (BucketCount::new(64)?, BucketCount::new(32)?);
 /// let tree = |storage: &Storage, buckets| Tree::build(storage, 1, everything.clone(), buckets);
 /// let (mut one, other) = (Storage::default(), Storage::default());
-/// let mut cell = Siblings::default();
+/// let mut record = Siblings::default();
 /// let dot = Dot { counter: 7, ..Dot::PRELOADED };
-/// cell.write(dot, VersionVector::default(), Some(Value::new(b"1.3.0")?));
-/// one.join(&Key::new(b"left-pad")?, &cell);
+/// record.write(dot, VersionVector::default(), Some(Value::new(b"1.3.0")?));
+/// one.join(&Key::new(b"left-pad")?, &record);
 /// assert_eq!(tree(&one, many).differing(&tree(&other, many))?.len(), 1);
 /// assert_eq!(tree(&one, many).differing(&tree(&one, few)), Err(ScopeMismatch::Buckets));
 /// # Ok::<(), Box<dyn std::error::Error>>(())

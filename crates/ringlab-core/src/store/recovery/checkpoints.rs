@@ -269,7 +269,7 @@ impl Recovery {
     ) {
         let has_checkpoint = self.checkpoints.journaled.own.latest().is_some();
         let has_restarted = cx.replica.generation() > 0;
-        let has_records = cx.replica.storage().engine().stats().cells > 0;
+        let has_records = cx.replica.storage().engine().stats().records > 0;
         if !has_checkpoint && has_restarted && has_records && self.can_journal(cx) {
             self.take_checkpoint(cx, out);
         }

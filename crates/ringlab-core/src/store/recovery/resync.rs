@@ -290,7 +290,7 @@ impl Recovery {
     ) {
         let AntiEntropyMessage::Fetched {
             number,
-            records: cells,
+            records,
             until,
         } = reply
         else {
@@ -314,10 +314,10 @@ impl Recovery {
         source.pending = None;
         let mut received = page_tokens(&source.tokens, until);
         let is_stored = if !has_second_pass {
-            cx.replica.repair(cells, None, out)
+            cx.replica.repair(records, None, out)
         } else {
             // A page may cover more local records than one step can examine.
-            let remaining = cx.replica.collect_unmerged(&received, &cells);
+            let remaining = cx.replica.collect_unmerged(&received, &records);
             remaining.is_some_and(|remaining| {
                 received = received.difference(&remaining);
                 true

@@ -79,7 +79,7 @@ impl<D: Disk> Replica<D> {
         // could leave a store that looks intact and lacks records.
         self.journal.write(&Entry::Generation(generation));
         self.journal.write(&Entry::Corrupt(lost.clone()));
-        self.append(Record::Cells([].into()), None, out);
+        self.append(Record::Merge([].into()), None, out);
         out.observe(Event::DataLost {
             cause: reason,
             millionths: millionths(lost),
@@ -104,7 +104,7 @@ impl<D: Disk> Replica<D> {
     pub(crate) fn finish_resync(&mut self, out: &mut Outbox<'_>) {
         self.damage.finish_resync();
         self.journal.write(&Entry::Resynced);
-        self.append(Record::Cells([].into()), None, out);
+        self.append(Record::Merge([].into()), None, out);
         out.observe(Event::Resynced);
     }
 }

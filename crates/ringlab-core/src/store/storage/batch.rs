@@ -24,7 +24,7 @@ pub struct Batch {
     #[cfg_attr(feature = "wire", serde(skip))]
     pub loaded: Option<(Arc<Keyspace>, RangeSet)>,
     /// Copies of the written records, including tombstones.
-    pub cells: Vec<(Key, Siblings)>,
+    pub records: Vec<(Key, Siblings)>,
     /// The total load of the rows and records.
     pub load: Load,
 }
@@ -55,7 +55,7 @@ impl Batch {
             version,
             number,
             loaded: storage.keyspace().map(|keyspace| (keyspace.clone(), held)),
-            cells: records,
+            records,
             load,
             ranges,
         })

@@ -21,20 +21,20 @@ use crate::store::storage::disk::Disk;
 /// Opens and closes the engine under test, and keeps its persistent state in between.
 pub trait EngineFixture {
     /// The engine under test.
-    type Cells: StorageEngine;
+    type Engine: StorageEngine;
 
     /// Opens the engine on the stored state.
     ///
     /// # Errors
     ///
     /// Returns a message if the engine cannot be opened.
-    fn open(&mut self) -> Result<Self::Cells, String>;
+    fn open(&mut self) -> Result<Self::Engine, String>;
 
     /// Closes the engine, which may have unsynced writes.
-    fn close(&mut self, engine: Self::Cells);
+    fn close(&mut self, engine: Self::Engine);
 
     /// Stops the engine as a power failure would.
-    fn crash(&mut self, engine: Self::Cells) {
+    fn crash(&mut self, engine: Self::Engine) {
         self.close(engine);
     }
 }
@@ -87,7 +87,7 @@ impl<D> LsmFixture<D> {
 }
 
 impl<D: Disk> EngineFixture for LsmFixture<D> {
-    type Cells = Lsm<D>;
+    type Engine = Lsm<D>;
 
     fn open(&mut self) -> Result<Lsm<D>, String> {
         let disk = self
@@ -198,7 +198,7 @@ type State = BTreeMap<Key, Siblings>;
 struct Run<G: EngineFixture> {
     fixture: G,
     /// `None` only while the engine is being reopened.
-    engine: Option<G::Cells>,
+    engine: Option<G::Engine>,
     /// The expected contents at each sequence number since the engine was opened.
     states: Vec<State>,
     synced: usize,
@@ -393,7 +393,7 @@ impl<G: EngineFixture> Run<G> {
             let got = or_fail(self.engine().get(&key))?.map(Cow::into_owned);
             prop_assert_eq!(got.as_ref(), self.state().get(&key));
         }
-        prop_assert!(self.engine().stats().cells >= self.state().len() as u64);
+        prop_assert!(self.engine().stats().records >= self.state().len() as u64);
         Ok(())
     }
 
@@ -409,7 +409,7 @@ impl<G: EngineFixture> Run<G> {
         Ok(())
     }
 
-    fn engine(&mut self) -> &mut G::Cells {
+    fn engine(&mut self) -> &mut G::Engine {
         self.engine
             .as_mut()
             .expect("the engine is open between operations")

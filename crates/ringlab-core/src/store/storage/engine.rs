@@ -22,7 +22,7 @@ pub struct SequenceNumber(pub u64);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Stats {
     /// Number of records. An overwritten record may count several times until it is compacted.
-    pub cells: u64,
+    pub records: u64,
     /// Stored size of the records in bytes, excluding indexes and filters.
     pub bytes: u64,
 }

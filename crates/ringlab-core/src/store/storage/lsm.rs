@@ -263,9 +263,9 @@ impl<D: Disk> Lsm<D> {
     /// Returns the file number, entries and stored bytes of each live table, oldest first.
     pub fn table_stats(&self) -> impl Iterator<Item = (u64, Stats)> {
         self.tables.iter().map(|table| {
-            let cells = table.entries();
+            let records = table.entries();
             let bytes = table.stored_bytes();
-            (table.number(), Stats { cells, bytes })
+            (table.number(), Stats { records, bytes })
         })
     }
 
@@ -274,7 +274,7 @@ impl<D: Disk> Lsm<D> {
     pub fn memtable_stats(&self) -> Stats {
         let memtables = || self.frozen.as_deref().into_iter().chain([&self.memtable]);
         Stats {
-            cells: memtables().map(Memtable::len).sum(),
+            records: memtables().map(Memtable::len).sum(),
             bytes: memtables().map(Memtable::bytes).sum(),
         }
     }
@@ -627,8 +627,8 @@ impl<D: Disk> StorageEngine for Lsm<D> {
         let tables =
             tables.map(|table| (table.entries() - table.deletions(), table.stored_bytes()));
         let mut stats = Stats::default();
-        for (cells, bytes) in memory.chain(tables) {
-            stats.cells += cells;
+        for (records, bytes) in memory.chain(tables) {
+            stats.records += records;
             stats.bytes += bytes;
         }
         stats

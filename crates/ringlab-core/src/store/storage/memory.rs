@@ -99,7 +99,7 @@ impl StorageEngine for MemoryEngine {
 
     fn stats(&self) -> Stats {
         Stats {
-            cells: self.records.len() as u64,
+            records: self.records.len() as u64,
             bytes: self.bytes,
         }
     }

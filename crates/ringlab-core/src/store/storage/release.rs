@@ -140,12 +140,12 @@ impl<D: Disk> Storage<Lsm<D>> {
         let before = self.load();
         // During a recount the load may be too low, so it does not prove that there is no value.
         let has_no_values = before.keys == 0 && !self.is_recounting();
-        if self.engine.stats().cells == 0 || has_no_values {
+        if self.engine.stats().records == 0 || has_no_values {
             return Ok(());
         }
         let result = self.engine.set_everything_aside();
         // The engine may be empty even after an error, if only the renaming has failed.
-        if self.engine.stats().cells == 0 {
+        if self.engine.stats().records == 0 {
             self.recount()?;
             self.sweep.load += before;
             self.sweep.uncovered += self.load();

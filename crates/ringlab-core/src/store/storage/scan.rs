@@ -86,7 +86,7 @@ impl<C: StorageEngine> Storage<C> {
     /// Returns whether `budget` is enough to scan the whole store.
     pub(crate) fn fits_in(&self, budget: u64) -> bool {
         let stats = self.engine.stats();
-        stats.bytes + stats.cells * ENTRY_COST_BYTES <= budget
+        stats.bytes + stats.records * ENTRY_COST_BYTES <= budget
     }
 }
 

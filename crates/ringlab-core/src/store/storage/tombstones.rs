@@ -14,7 +14,7 @@ use super::{Storage, StorageEngine, Work};
 pub struct Tombstones {
     /// Records that contain only tombstones, in ring order. Keys with a preloaded row are excluded,
     /// because purging their tombstone would resurrect the row.
-    pub cells: Vec<(Key, Siblings)>,
+    pub records: Vec<(Key, Siblings)>,
     /// The last token scanned, or `None` if the scan reached the end of the ring within its budget.
     pub until: Option<Token>,
 }
@@ -32,7 +32,7 @@ impl TombstoneScan {
     /// Prepares to scan about `records` records, starting at `from`.
     pub(crate) const fn new(from: Token, records: usize) -> Self {
         let found = Tombstones {
-            cells: Vec::new(),
+            records: Vec::new(),
             until: None,
         };
         Self {
@@ -62,7 +62,7 @@ impl TombstoneScan {
                     return ControlFlow::Break(());
                 }
                 if record.values().next().is_none() && storage.preloaded.row(key).is_none() {
-                    found.cells.push((key.clone(), record.clone()));
+                    found.records.push((key.clone(), record.clone()));
                 }
                 visitor(key, record);
                 *remaining = remaining.saturating_sub(Self::cost(record));

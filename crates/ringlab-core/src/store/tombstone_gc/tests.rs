@@ -39,11 +39,11 @@ impl Fixture {
         }
     }
 
-    /// Runs a round on `node` at second `at`, with `cells` as the scan result. Returns the
+    /// Runs a round on `node` at second `at`, with `records` as the scan result. Returns the
     /// recipient and sequence number of each check sent.
-    fn round(&mut self, node: NodeId, at: u64, cells: &[(Key, Siblings)]) -> Vec<(NodeId, u64)> {
+    fn round(&mut self, node: NodeId, at: u64, records: &[(Key, Siblings)]) -> Vec<(NodeId, u64)> {
         let found = Tombstones {
-            cells: cells.to_vec(),
+            records: records.to_vec(),
             until: None,
         };
         let (collector, context) = (&mut self.collector, context(&self.layout));
@@ -118,19 +118,19 @@ fn sent_by(
 }
 
 fn tombstone(counter: u64) -> Siblings {
-    let mut cell = Siblings::default();
+    let mut record = Siblings::default();
     let actor = Actor::default();
-    cell.write(Dot { actor, counter }, VersionVector::default(), None);
-    cell
+    record.write(Dot { actor, counter }, VersionVector::default(), None);
+    record
 }
 
 #[test]
 fn checks_tombstone_after_grace_period() {
     let mut fixture = Fixture::new();
-    let (primary, cells) = (fixture.primary, [(fixture.key.clone(), tombstone(1))]);
-    assert_eq!(fixture.round(primary, 0, &cells), []);
-    assert_eq!(fixture.round(primary, 99, &cells), []);
-    let checks = fixture.round(primary, 100, &cells);
+    let (primary, records) = (fixture.primary, [(fixture.key.clone(), tombstone(1))]);
+    assert_eq!(fixture.round(primary, 0, &records), []);
+    assert_eq!(fixture.round(primary, 99, &records), []);
+    let checks = fixture.round(primary, 100, &records);
     assert_eq!(
         checks.len() as u32,
         NODES,
@@ -149,23 +149,23 @@ fn checks_tombstone_after_grace_period() {
 #[test]
 fn reappearing_tombstone_restarts_grace_period() {
     let mut fixture = Fixture::new();
-    let (primary, cells) = (fixture.primary, [(fixture.key.clone(), tombstone(1))]);
-    fixture.round(primary, 0, &cells);
+    let (primary, records) = (fixture.primary, [(fixture.key.clone(), tombstone(1))]);
+    fixture.round(primary, 0, &records);
     fixture.round(primary, 50, &[]);
-    assert_eq!(fixture.round(primary, 100, &cells), []);
-    assert_eq!(fixture.round(primary, 200, &cells).len() as u32, NODES);
+    assert_eq!(fixture.round(primary, 100, &records), []);
+    assert_eq!(fixture.round(primary, 200, &records).len() as u32, NODES);
 }
 
 #[test]
 fn only_primary_checks_a_key() {
     let mut fixture = Fixture::new();
-    let cells = [(fixture.key.clone(), tombstone(1))];
+    let records = [(fixture.key.clone(), tombstone(1))];
     let others = (0..NODES)
         .map(NodeId)
         .filter(|&node| node != fixture.primary);
     for node in others.collect::<Vec<_>>() {
-        fixture.round(node, 0, &cells);
-        assert_eq!(fixture.round(node, 500, &cells), []);
+        fixture.round(node, 0, &records);
+        assert_eq!(fixture.round(node, 500, &records), []);
     }
 }
 
@@ -173,18 +173,18 @@ fn only_primary_checks_a_key() {
 #[test]
 fn purges_after_all_nodes_confirm_twice() {
     let mut fixture = Fixture::new();
-    let (primary, cells) = (fixture.primary, [(fixture.key.clone(), tombstone(1))]);
-    fixture.round(primary, 0, &cells);
-    let first = fixture.round(primary, 100, &cells)[0].1;
+    let (primary, records) = (fixture.primary, [(fixture.key.clone(), tombstone(1))]);
+    fixture.round(primary, 0, &records);
+    let first = fixture.round(primary, 100, &records)[0].1;
     for node in 0..NODES {
         assert_eq!(fixture.confirm(NodeId(node), first), []);
     }
     assert_eq!(
-        fixture.round(primary, 200, &cells),
+        fixture.round(primary, 200, &records),
         [],
         "the second check is not due yet"
     );
-    let second = fixture.round(primary, 201, &cells)[0].1;
+    let second = fixture.round(primary, 201, &records)[0].1;
     assert_eq!(fixture.confirm(NodeId(0), second), []);
     assert_eq!(fixture.confirm(NodeId(1), second), []);
     let again = fixture.confirm(NodeId(1), second);
@@ -196,13 +196,13 @@ fn purges_after_all_nodes_confirm_twice() {
 #[test]
 fn ignores_confirmation_for_old_check_or_layout() {
     let mut fixture = Fixture::new();
-    let (primary, cells) = (fixture.primary, [(fixture.key.clone(), tombstone(1))]);
-    fixture.round(primary, 0, &cells);
-    let first = fixture.round(primary, 100, &cells)[0].1;
+    let (primary, records) = (fixture.primary, [(fixture.key.clone(), tombstone(1))]);
+    fixture.round(primary, 0, &records);
+    let first = fixture.round(primary, 100, &records)[0].1;
     for node in 0..2 {
         fixture.confirm(NodeId(node), first);
     }
-    let second = fixture.round(primary, 110, &cells)[0].1;
+    let second = fixture.round(primary, 110, &records)[0].1;
     assert_ne!(first, second);
     assert_eq!(fixture.confirm(NodeId(2), first), []);
     for node in 0..2 {
@@ -235,10 +235,10 @@ fn backlog_triggers_early_round() {
     let keys = (0_u32..).map(|number| Key::new(&number.to_be_bytes()).unwrap());
     let is_own = |key: &Key| fixture.layout.reads().primary(key.token()) == Some(primary);
     let own = keys.filter(is_own).take(TOMBSTONES_PER_CHECK_MAX + 1);
-    let mut cells: Vec<Tombstone> = own.map(|key| (key, tombstone(1))).collect();
-    cells.sort();
-    fixture.round(primary, 0, &cells);
-    let number = fixture.round(primary, 100, &cells)[0].1;
+    let mut records: Vec<Tombstone> = own.map(|key| (key, tombstone(1))).collect();
+    records.sort();
+    fixture.round(primary, 0, &records);
+    let number = fixture.round(primary, 100, &records)[0].1;
     let now = Instant::ZERO + Duration::from_secs(101);
     let (mut rng, mut effects) = (|| 0, Vec::new());
     let mut out = Outbox::new(primary, now, &mut rng, &mut effects);

@@ -47,16 +47,16 @@ fn is_covered(system: &System, dot: Dot, returned: &[Dot]) -> bool {
 /// Checks that every acknowledged write, or a successor, is stored on `w` nodes.
 pub(crate) fn acknowledged_is_stored(system: &System, w: u32) -> bool {
     acknowledged(system).all(|dot| {
-        let has = |cell: &Siblings| cell.knows(dot);
-        system.cells().filter(has).count() as u32 >= w
+        let has = |record: &Siblings| record.knows(dot);
+        system.records().filter(has).count() as u32 >= w
     })
 }
 
 /// Checks that merging all replicas yields every acknowledged write or a successor.
 pub(crate) fn no_lost_update(system: &System) -> bool {
     let mut merged = Siblings::default();
-    for cell in system.cells() {
-        merged.join(&cell);
+    for record in system.records() {
+        merged.join(&record);
     }
     let stored: Vec<Dot> = merged
         .versions()

@@ -145,12 +145,12 @@ impl System {
     }
 
     /// Iterates over each node's record of the key, merged with its hints.
-    pub(super) fn cells(&self) -> impl Iterator<Item = Siblings> {
-        self.nodes.values().map(|node| cell_of(&node.value()))
+    pub(super) fn records(&self) -> impl Iterator<Item = Siblings> {
+        self.nodes.values().map(|node| record_of(&node.value()))
     }
 
     pub(super) fn has_siblings(&self) -> bool {
-        self.cells().any(|cell| cell.versions().len() > 1)
+        self.records().any(|record| record.versions().len() > 1)
     }
 
     pub(super) fn has_ended(&self, config: &Config) -> bool {
@@ -201,8 +201,8 @@ impl System {
 
     fn full_context(&self) -> VersionVector {
         let mut all = Siblings::default();
-        for cell in self.cells() {
-            all.join(&cell);
+        for record in self.records() {
+            all.join(&record);
         }
         all.context()
     }
@@ -292,14 +292,18 @@ fn key() -> Key {
     Key::new(b"key").unwrap()
 }
 
-fn cell_of(node: &Node) -> Siblings {
-    let mut cell = node.cell(&key()).unwrap();
-    cell.join(&node.hinted_versions(&key()));
-    cell
+fn record_of(node: &Node) -> Siblings {
+    let mut record = node.cell(&key()).unwrap();
+    record.join(&node.hinted_versions(&key()));
+    record
 }
 
-fn dots_of(cell: &Siblings) -> Vec<Dot> {
-    cell.versions().iter().map(|version| version.dot).collect()
+fn dots_of(record: &Siblings) -> Vec<Dot> {
+    record
+        .versions()
+        .iter()
+        .map(|version| version.dot)
+        .collect()
 }
 
 fn context_of(dots: &[Dot]) -> VersionVector {

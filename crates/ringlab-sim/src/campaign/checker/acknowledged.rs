@@ -135,7 +135,7 @@ impl Acknowledged {
     ) -> impl Iterator<Item = usize> {
         let mut appended = Writes::default();
         for ((owner, _), record) in &self.appended {
-            if let Record::Cell(written, siblings) = record
+            if let Record::Write(written, siblings) = record
                 && (*owner, written) == (node, key)
             {
                 appended.extend(&context.oracle.read(key, siblings));
@@ -148,19 +148,19 @@ impl Acknowledged {
 
     fn store(&mut self, node: NodeId, record: &Record, context: &CheckContext<'_>) {
         match record {
-            Record::Cell(key, siblings) => self.add(node, key, siblings, context),
+            Record::Write(key, siblings) => self.add(node, key, siblings, context),
             Record::Hint((key, replica), siblings) => {
                 // A hint also counts as a copy on a separate node.
                 self.hints.insert((node, key.clone(), *replica));
                 self.add(node, key, siblings, context);
             }
-            Record::Cells(records) => {
+            Record::Merge(records) => {
                 for (key, siblings) in records.iter() {
                     self.add(node, key, siblings, context);
                 }
             }
             Record::Batch(batch) => {
-                for (key, siblings) in &batch.cells {
+                for (key, siblings) in &batch.records {
                     self.add(node, key, siblings, context);
                 }
             }

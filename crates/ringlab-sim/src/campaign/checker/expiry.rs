@@ -24,10 +24,10 @@ impl Invariant for Expiry {
         violations: &mut Violations,
     ) {
         match observation {
-            Observed::Appended(node, _, Record::Cell(key, record)) if self.is_enabled => {
+            Observed::Appended(node, _, Record::Write(key, record)) if self.is_enabled => {
                 self.check(*node, key, record, context, violations);
             }
-            Observed::Appended(node, _, Record::Cells(records)) if self.is_enabled => {
+            Observed::Appended(node, _, Record::Merge(records)) if self.is_enabled => {
                 for (key, record) in records.iter() {
                     self.check(*node, key, record, context, violations);
                 }

@@ -112,7 +112,7 @@ impl Copies {
     /// Numbers the write that has just been given `dot`, if `tapped` shows it to be for a known key.
     pub(super) fn record_write(&mut self, dot: Dot, user: Option<User>, tapped: &[Tapped]) {
         for entry in tapped {
-            if let Tapped::Appended(_, Record::Cell(key, record) | Record::Hint((key, _), record)) =
+            if let Tapped::Appended(_, Record::Write(key, record) | Record::Hint((key, _), record)) =
                 entry
                 && let Some(writes) = self.keys.iter_mut().find(|writes| writes.key == *key)
             {

@@ -54,14 +54,14 @@ impl NodeLogs {
 
     pub(super) fn record_append(&mut self, node: NodeId, at: Instant, record: Record) {
         let append = match record {
-            Record::Cell(key, record) => Append::Write {
+            Record::Write(key, record) => Append::Write {
                 key,
                 values: record.values().count() as u64,
             },
             Record::Hint((key, target), _) => Append::Hint(key, target),
             Record::HintGone((key, target)) => Append::HintRemoved(key, target),
             Record::Forgotten(records) => Append::Purged(records.len() as u64),
-            Record::Cells(records) => Append::Repaired(records.len() as u64),
+            Record::Merge(records) => Append::Repaired(records.len() as u64),
             // A transfer of ranges without keys is not worth a line.
             Record::Batch(batch) if batch.load.keys == 0 => return,
             Record::Batch(batch) => Append::Received(batch.load.keys),

@@ -74,11 +74,11 @@ fn storage(engine: &Engine, node: &Node) -> StorageDetails {
         .filter(|(name, _)| name.ends_with(".log") || name.ends_with(".wal"));
     let tables = lsm.table_stats().map(|(number, stats)| TableDetails {
         number,
-        records: stats.cells,
+        records: stats.records,
         bytes: stats.bytes,
     });
     StorageDetails {
-        memtable_records: memtable.cells,
+        memtable_records: memtable.records,
         memtable_bytes: memtable.bytes,
         memtable_limit: lsm.settings().memtable_bytes,
         log_segments: logs

@@ -227,7 +227,7 @@ fn anti_entropy_label(message: &AntiEntropyMessage) -> String {
         }
         AntiEntropyMessage::Records { difference, .. } => format!(
             "send {}, request {}",
-            records(difference.cells.len() as u64),
+            records(difference.records.len() as u64),
             difference.lacking.len()
         ),
         AntiEntropyMessage::Push {

@@ -13,7 +13,7 @@ use ringlab_core::time::Instant;
 use super::callers::Callers;
 use super::clocks::Clocks;
 use super::disks::Disks;
-use super::hosts::cells_by_owner;
+use super::hosts::records_by_owner;
 use super::operator::Operator;
 use super::pauses::Pauses;
 use super::preloaded::Preloaded;
@@ -86,17 +86,17 @@ impl Cluster {
     fn add_founders(&mut self, origin: InitialState, layout_version: u64) -> Vec<NodeId> {
         let (ring, settings) = (Arc::new(origin.ring), origin.settings);
         let mut held = held_ranges(&ring, settings.replication);
-        let mut cells = cells_by_owner(origin.cells, &ring, settings);
+        let mut records = records_by_owner(origin.records, &ring, settings);
         let layout = Layout::settled(layout_version, ring.clone(), settings.quorum_config());
         let founders: Vec<NodeId> = ring.nodes().map(|node| node.id).collect();
         for &id in &founders {
             let mut host = self.founding_host(id, layout.clone());
             let ranges = held.remove(&id).unwrap_or_default();
-            let cells = cells.remove(&id).unwrap_or_default();
-            let cells = cells.iter().map(|(key, cell)| (key, cell));
+            let records = records.remove(&id).unwrap_or_default();
+            let records = records.iter().map(|(key, record)| (key, record));
             let rows = self.preloaded.rows().map(|keyspace| (keyspace, &ranges));
             host.node
-                .preload(rows, cells)
+                .preload(rows, records)
                 .expect("a new disk has no faults");
             self.hosts.insert(id, Box::new(host));
         }

@@ -246,13 +246,13 @@ impl Cluster {
 }
 
 /// Groups the initial records by the nodes that replicate them.
-pub(super) fn cells_by_owner(
-    cells: Vec<(Key, Siblings)>,
+pub(super) fn records_by_owner(
+    records: Vec<(Key, Siblings)>,
     ring: &Ring,
     settings: Settings,
 ) -> SortedMap<NodeId, Vec<(Key, Siblings)>> {
     let mut by_owner = SortedMap::<_, Vec<_>>::new();
-    for (key, siblings) in cells {
+    for (key, siblings) in records {
         for &node in &*ring.preference_list(key.token(), settings.replication) {
             by_owner
                 .entry(node)

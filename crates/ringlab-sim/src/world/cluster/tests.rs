@@ -56,7 +56,7 @@ fn servers(nodes: u32, keys: u64, seed: u64) -> Cluster {
             ..SMALL_SETTINGS
         },
         keyspace: Default::default(),
-        cells: (0..keys)
+        records: (0..keys)
             .map(|number| (key(number), record.clone()))
             .collect(),
         coordinators: Vec::new(),

@@ -18,18 +18,18 @@ fn key(number: usize) -> Key {
     Key::new(&number.to_le_bytes()).unwrap()
 }
 
-fn cell(counters: &[u64]) -> Siblings {
-    let mut cell = Siblings::default();
+fn record(counters: &[u64]) -> Siblings {
+    let mut record = Siblings::default();
     for &counter in counters {
         let actor = Actor::default();
         let value = Value::new(b"value").unwrap();
-        cell.write(
+        record.write(
             Dot { actor, counter },
             VersionVector::default(),
             Some(value),
         );
     }
-    cell
+    record
 }
 
 fn session() -> Session {
@@ -96,12 +96,12 @@ fn write_without_context_reads_first() {
     let mut session = session();
     let first = ask(&mut session, 7, put(1));
     assert_eq!(sent(first).1, Request::get(key(1)));
-    let then = reply(&mut session, 7, 0, values(cell(&[2])));
-    assert_eq!(context_of(then), cell(&[2]).context());
-    let last = reply(&mut session, 7, 1, stored(cell(&[3])));
+    let then = reply(&mut session, 7, 0, values(record(&[2])));
+    assert_eq!(context_of(then), record(&[2]).context());
+    let last = reply(&mut session, 7, 1, stored(record(&[3])));
     assert!(matches!(last, Action::Finish { number: 7, .. }));
     let again = ask(&mut session, 8, Request::delete(key(1)));
-    assert!(context_of(again).includes(cell(&[3]).versions()[0].dot));
+    assert!(context_of(again).includes(record(&[3]).versions()[0].dot));
     assert_eq!(session.in_flight(), 1);
 }
 
@@ -109,21 +109,21 @@ fn write_without_context_reads_first() {
 fn first_put_leaves_siblings_and_first_delete_removes_them() {
     let mut session = session();
     ask(&mut session, 1, put(1));
-    let write = reply(&mut session, 1, 0, values(cell(&[1, 2])));
+    let write = reply(&mut session, 1, 0, values(record(&[1, 2])));
     assert!(context_of(write).is_empty());
     ask(&mut session, 2, Request::delete(key(2)));
-    let write = reply(&mut session, 2, 0, values(cell(&[1, 2])));
-    assert_eq!(context_of(write), cell(&[1, 2]).context());
+    let write = reply(&mut session, 2, 0, values(record(&[1, 2])));
+    assert_eq!(context_of(write), record(&[1, 2]).context());
 }
 
 #[test]
 fn write_beside_a_sibling_keeps_its_context() {
     let mut session = session();
     ask(&mut session, 1, put(1));
-    reply(&mut session, 1, 0, values(cell(&[1])));
-    reply(&mut session, 1, 1, stored(cell(&[2, 3])));
+    reply(&mut session, 1, 0, values(record(&[1])));
+    reply(&mut session, 1, 1, stored(record(&[2, 3])));
     let next = ask(&mut session, 2, put(1));
-    assert_eq!(context_of(next), cell(&[1]).context());
+    assert_eq!(context_of(next), record(&[1]).context());
 }
 
 #[test]
@@ -131,7 +131,7 @@ fn evicts_oldest_context() {
     let mut session = session();
     for number in 0..=CONTEXTS_MAX {
         ask(&mut session, number as u64, Request::get(key(number)));
-        reply(&mut session, number as u64, 0, values(cell(&[1])));
+        reply(&mut session, number as u64, 0, values(record(&[1])));
     }
     assert_eq!(session.contexts(), CONTEXTS_MAX);
     let evicted = ask(&mut session, 100_000, put(0));
@@ -144,16 +144,16 @@ fn evicts_oldest_context() {
 fn sibling_limit_holds_until_the_client_reads() {
     let mut session = session();
     ask(&mut session, 1, Request::get(key(1)));
-    reply(&mut session, 1, 0, values(cell(&[1])));
+    reply(&mut session, 1, 0, values(record(&[1])));
     ask(&mut session, 2, put(1));
     let (siblings, limit) = (101, 100);
     let refused = Outcome::Refused(Refusal::TooManySiblings { siblings, limit });
     reply(&mut session, 2, 1, refused);
     assert_eq!(
         context_of(ask(&mut session, 3, put(1))),
-        cell(&[1]).context()
+        record(&[1]).context()
     );
-    let all = cell(&Vec::from_iter(1..=100));
+    let all = record(&Vec::from_iter(1..=100));
     ask(&mut session, 4, Request::get(key(1)));
     reply(&mut session, 4, 0, values(all.clone()));
     assert_eq!(context_of(ask(&mut session, 5, put(1))), all.context());
@@ -164,9 +164,9 @@ fn sibling_limit_holds_until_the_client_reads() {
 fn write_uses_context_of_last_read_only() {
     let mut session = session();
     ask(&mut session, 1, Request::get(key(1)));
-    reply(&mut session, 1, 0, values(cell(&[2])));
+    reply(&mut session, 1, 0, values(record(&[2])));
     ask(&mut session, 2, Request::get(key(1)));
-    let stale = cell(&[1]);
+    let stale = record(&[1]);
     reply(&mut session, 2, 0, values(stale.clone()));
     let context = context_of(ask(&mut session, 3, put(1)));
     assert_eq!(context, stale.context());
@@ -181,7 +181,7 @@ fn hot_key_does_not_evict_other_contexts() {
     let mut session = session();
     let read = |session: &mut Session, request_number, number| {
         ask(session, request_number, Request::get(key(number)));
-        reply(session, request_number, 0, values(cell(&[2])));
+        reply(session, request_number, 0, values(record(&[2])));
     };
     read(&mut session, 0, 0);
     (1..6 * CONTEXTS_MAX as u64).for_each(|request_number| read(&mut session, request_number, 1));
@@ -192,7 +192,7 @@ fn hot_key_does_not_evict_other_contexts() {
 #[test]
 fn empty_answer_is_not_stale_after_delete() {
     let mut session = session();
-    let mut deleted = cell(&[1]);
+    let mut deleted = record(&[1]);
     let dot = Dot {
         actor: Actor::default(),
         counter: 2,
@@ -200,7 +200,7 @@ fn empty_answer_is_not_stale_after_delete() {
     deleted.write(dot, deleted.context(), None);
     ask(&mut session, 1, Request::get(key(1)));
     reply(&mut session, 1, 0, values(deleted));
-    assert!(session.is_ahead_of(&key(1), &answered(cell(&[1]))));
+    assert!(session.is_ahead_of(&key(1), &answered(record(&[1]))));
     assert!(!session.is_ahead_of(&key(1), &answered(Siblings::default())));
 }
 
@@ -212,7 +212,7 @@ fn rereads_context_evicted_during_backoff() {
     let mut read = |session: &mut Session, number| {
         let request_number = numbers.next().unwrap();
         ask(session, request_number, Request::get(key(number)));
-        reply(session, request_number, 0, values(cell(&[2])));
+        reply(session, request_number, 0, values(record(&[2])));
     };
     (0..CONTEXTS_MAX).for_each(|number| read(&mut session, number));
     read(&mut session, 0);
@@ -221,7 +221,7 @@ fn rereads_context_evicted_during_backoff() {
     let context = context_of(ask(&mut session, request_number, Request::delete(key(0))));
     assert_eq!(
         context,
-        cell(&[2]).context(),
+        record(&[2]).context(),
         "a recent read should be cached"
     );
     let refused = Outcome::Refused(Refusal::Overloaded);
@@ -229,8 +229,8 @@ fn rereads_context_evicted_during_backoff() {
     (1..=CONTEXTS_MAX).for_each(|number| read(&mut session, number));
     let (id, request) = finish_backoff(&mut session, backoff);
     assert_eq!(request, Request::get(key(0)));
-    let again = reply(&mut session, request_number, id.leg, values(cell(&[3])));
-    assert_eq!(context_of(again), cell(&[3]).context());
+    let again = reply(&mut session, request_number, id.leg, values(record(&[3])));
+    assert_eq!(context_of(again), record(&[3]).context());
 }
 
 #[test]
@@ -261,7 +261,7 @@ fn timeout_ends_request_and_ignores_late_reply() {
         let (id, _) = sent(ask(&mut session, number, request));
         assert_eq!(reply(&mut session, number, 0, None), finished(number, None));
         assert_eq!(session.in_flight(), 0);
-        let late = Some(values(cell(&[1])));
+        let late = Some(values(record(&[1])));
         assert_eq!(session.handle_reply(&mut || 1, id, late), None);
     }
 }
@@ -273,7 +273,7 @@ fn retries_timed_out_read_but_not_write() {
     ask(&mut session, 1, put(1));
     let wait = reply(&mut session, 1, 0, None);
     let (read, _) = finish_backoff(&mut session, wait);
-    let write = reply(&mut session, 1, read.leg, values(cell(&[1])));
+    let write = reply(&mut session, 1, read.leg, values(record(&[1])));
     let Action::Send { id, .. } = write else {
         panic!("{write:?}");
     };
@@ -428,8 +428,8 @@ fn retries_write_only_if_nothing_was_stored() {
 fn reads_its_own_writes() {
     let mut session = retrying_session();
     ask(&mut session, 1, put(1));
-    reply(&mut session, 1, 0, Outcome::Values(answered(cell(&[1]))));
-    let mut written = cell(&[1]);
+    reply(&mut session, 1, 0, Outcome::Values(answered(record(&[1]))));
+    let mut written = record(&[1]);
     let actor = Actor::default();
     written.write(Dot { actor, counter: 2 }, written.context(), None);
     reply(
@@ -439,7 +439,7 @@ fn reads_its_own_writes() {
         Outcome::Stored(answered(written.clone())),
     );
     ask(&mut session, 2, Request::get(key(1)));
-    let stale = answered(cell(&[1]));
+    let stale = answered(record(&[1]));
     assert!(session.is_ahead_of(&key(1), &stale));
     let action = reply(&mut session, 2, 0, Outcome::Values(stale));
     let (id, _) = finish_backoff(&mut session, action);

@@ -18,7 +18,7 @@ fn rejects_mismatched_bucket_counts() {
     for buckets in [[64, 128], [128, 64]] {
         let mut pair = NodePair::new(storages(&one_sided_keys(3, 0)), buckets);
         assert!(is_refused_for_buckets(&mut pair));
-        assert_eq!(pair.cells(1).len(), 0);
+        assert_eq!(pair.records(1).len(), 0);
     }
 }
 
@@ -75,6 +75,6 @@ fn reconfiguring_ends_stalled_exchange() {
             pair.configure(node, faster(32));
         }
         assert_eq!(pair.exchange().0, ExchangeEnd::Done);
-        assert!(pair.cells(0) == pair.cells(1));
+        assert!(pair.records(0) == pair.records(1));
     }
 }

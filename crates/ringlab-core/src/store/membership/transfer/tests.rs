@@ -151,7 +151,7 @@ fn batches_cover_ranges_once_within_limits() {
     }
     assert_eq!(covered, whole());
     assert_eq!(batches.iter().map(|batch| batch.load).sum::<Load>(), all);
-    assert_eq!(batches.iter().map(|b| b.cells.len()).sum::<usize>(), 100);
+    assert_eq!(batches.iter().map(|b| b.records.len()).sum::<usize>(), 100);
 }
 
 #[test]
@@ -163,7 +163,7 @@ fn target_matches_source_after_transfer() {
     for batch in run.confirm_all() {
         let (keyspace, held) = batch.loaded.clone().unwrap();
         target.hold(&keyspace, &held);
-        for (key, record) in &batch.cells {
+        for (key, record) in &batch.records {
             target.join(key, record);
         }
     }

@@ -19,7 +19,7 @@ fn handle_and_sync(node: &mut Node, input: Input) -> Vec<Effect> {
     effects
 }
 
-fn cell() -> Siblings {
+fn record() -> Siblings {
     Siblings::preloaded(Value::new(b"1").unwrap())
 }
 
@@ -33,7 +33,7 @@ fn holder() -> Node {
 
 fn store(node: &mut Node) {
     let stage = node.layout().unwrap().stage();
-    let (key, siblings) = (key(1), cell());
+    let (key, siblings) = (key(1), record());
     handle_and_sync(
         node,
         from(
@@ -45,7 +45,7 @@ fn store(node: &mut Node) {
             },
         ),
     );
-    assert_eq!(node.cell(&key_one()), Some(cell()));
+    assert_eq!(node.cell(&key_one()), Some(record()));
 }
 
 fn key_one() -> Key {
@@ -82,13 +82,13 @@ fn assert_resyncs(node: &mut Node) {
         });
     let fetched = AntiEntropyMessage::Fetched {
         number: requested.expect("the node fetches from its peer"),
-        records: [(key_one(), cell())].into(),
+        records: [(key_one(), record())].into(),
         until: None,
     };
     let effects = handle_and_sync(node, from(1, Message::AntiEntropy(fetched)));
     let is_complete = |effect: &Effect| matches!(effect, Effect::Observe(Event::Resynced));
     assert!(effects.iter().any(is_complete), "{effects:?}");
-    assert_eq!(read(node), Some(cell()));
+    assert_eq!(read(node), Some(record()));
     store(node);
 }
 

@@ -204,7 +204,7 @@ fn writes_share_the_work_when_no_timer_fires() {
         assert!(lsm.disk_mut().bytes.take() <= CALL_BYTES_MAX);
     }
     assert_eq!(
-        (lsm.urgency(), lsm.tables(), lsm.stats().cells),
+        (lsm.urgency(), lsm.tables(), lsm.stats().records),
         (None, 1, 1_000)
     );
     assert_eq!(

@@ -73,17 +73,17 @@ struct Store {
 }
 
 impl Store {
-    fn join(&mut self, key: &Key, cell: &Siblings) {
+    fn join(&mut self, key: &Key, record: &Siblings) {
         let before = self.storage.get(key);
-        self.storage.join(key, cell);
+        self.storage.join(key, record);
         (self.update_tree)(&mut self.tree, key, &before, &self.storage.get(key));
     }
 
     fn contents(&self) -> BTreeMap<Key, Siblings> {
-        let cells = self.storage.records();
-        let within = cells.filter(|(key, _)| self.tree.ranges().contains(key.token()));
+        let records = self.storage.records();
+        let within = records.filter(|(key, _)| self.tree.ranges().contains(key.token()));
         within
-            .map(|(key, cell)| (key.clone(), cell.clone()))
+            .map(|(key, record)| (key.clone(), record.clone()))
             .collect()
     }
 }
@@ -108,28 +108,28 @@ fn stores(
                 value,
             } => {
                 let (key, side) = (key(number), usize::from(side));
-                let mut cell = stores[side].storage.get(&key);
+                let mut record = stores[side].storage.get(&key);
                 let context = if blind {
                     VersionVector::default()
                 } else {
-                    cell.context()
+                    record.context()
                 };
                 let node = NodeId(side as u32);
                 let actor = Actor { node, since: 1 };
                 let value = value.map(|byte| Value::new(&[byte]).unwrap());
-                cell.write(Dot { actor, counter }, context, value);
-                stores[side].join(&key, &cell);
+                record.write(Dot { actor, counter }, context, value);
+                stores[side].join(&key, &record);
             }
             Op::Pull { side, key: number } => {
                 let (key, side) = (key(number), usize::from(side));
-                let cell = stores[1 - side].storage.get(&key);
-                stores[side].join(&key, &cell);
+                let record = stores[1 - side].storage.get(&key);
+                stores[side].join(&key, &record);
             }
             Op::SyncAll => {
                 for number in 0..KEYS {
                     for side in [0, 1] {
-                        let cell = stores[1 - side].storage.get(&key(number));
-                        stores[side].join(&key(number), &cell);
+                        let record = stores[1 - side].storage.get(&key(number));
+                        stores[side].join(&key(number), &record);
                     }
                 }
             }
@@ -174,11 +174,11 @@ fn check_differing_buckets(
     let (left, right) = (one.contents(), other.contents());
     let keys: BTreeSet<&Key> = left.keys().chain(right.keys()).collect();
     let empty = Siblings::default();
-    let cell =
+    let record =
         |contents: &BTreeMap<Key, Siblings>, key| contents.get(key).unwrap_or(&empty).clone();
     let different = keys
         .into_iter()
-        .filter(|key| cell(&left, key) != cell(&right, key));
+        .filter(|key| record(&left, key) != record(&right, key));
     let buckets: BTreeSet<u32> = different
         .map(|key| one.tree.buckets.bucket_of(key.token()).unwrap())
         .collect();
@@ -199,15 +199,20 @@ fn reports_exactly_the_differing_buckets() {
 #[test]
 fn catches_incomplete_record_digests() {
     let keys_only: UpdateTree = |tree, key, before, after| {
-        let digest = |cell: &Siblings| u64::from(!cell.is_empty()) * key.token().0;
+        let digest = |record: &Siblings| u64::from(!record.is_empty()) * key.token().0;
         tree.update(key.token(), digest(before), digest(after));
     };
     let values_only: UpdateTree = |tree, key, before, after| {
-        let digest = |cell: &Siblings| cell.values().map(|value| u64::from(value.bytes()[0])).sum();
+        let digest = |record: &Siblings| {
+            record
+                .values()
+                .map(|value| u64::from(value.bytes()[0]))
+                .sum()
+        };
         tree.update(key.token(), digest(before), digest(after));
     };
     let counts_only: UpdateTree = |tree, key, before, after| {
-        let digest = |cell: &Siblings| cell.versions().len() as u64;
+        let digest = |record: &Siblings| record.versions().len() as u64;
         tree.update(key.token(), digest(before), digest(after));
     };
     for bug in [keys_only, values_only, counts_only] {

@@ -113,7 +113,7 @@ pub struct Difference {
     /// The last token compared, or `None` if all requested ranges were compared.
     pub until: Option<Token>,
     /// Records that are missing or different on the initiator.
-    pub cells: Vec<(Key, Siblings)>,
+    pub records: Vec<(Key, Siblings)>,
     /// Keys that only the initiator has.
     pub lacking: Vec<Key>,
 }
@@ -123,7 +123,7 @@ impl AntiEntropyMessage {
     #[must_use]
     pub fn records(&self) -> &[(Key, Siblings)] {
         match self {
-            Self::Records { difference, .. } => &difference.cells,
+            Self::Records { difference, .. } => &difference.records,
             Self::Push { records, .. } | Self::Fetched { records, .. } => records,
             Self::Digests { .. }
             | Self::Differing { .. }
@@ -149,7 +149,7 @@ impl AntiEntropyMessage {
                     .lacking
                     .iter()
                     .map(|key| key.bytes().len() as u64);
-                records_size(&difference.cells) + lacking.sum::<u64>()
+                records_size(&difference.records) + lacking.sum::<u64>()
             }
             Self::Push { records, .. } | Self::Fetched { records, .. } => records_size(records),
             Self::Fetch { tokens, .. } | Self::FetchIfDifferent { tokens, .. } => {

@@ -27,13 +27,13 @@ fn hint_key(number: u16, node: u32) -> HintKey {
     (key, NodeId(node))
 }
 
-fn cell(counter: u64) -> Siblings {
-    let mut cell = Siblings::default();
+fn record(counter: u64) -> Siblings {
+    let mut record = Siblings::default();
     let actor = Actor::default();
     let value = Value::new(b"1").unwrap();
     let dot = Dot { actor, counter };
-    cell.write(dot, VersionVector::default(), Some(value));
-    cell
+    record.write(dot, VersionVector::default(), Some(value));
+    record
 }
 
 fn run_at<T>(now: Instant, action: impl FnOnce(&mut Outbox<'_>) -> T) -> (T, Vec<Effect>) {
@@ -44,7 +44,7 @@ fn run_at<T>(now: Instant, action: impl FnOnce(&mut Outbox<'_>) -> T) -> (T, Vec
 
 fn keep(hints: &mut Hints, hint_key: &HintKey, counter: u64) {
     run_at(Instant::ZERO, |out| {
-        hints.insert(hint_key, &cell(counter), Duration::ZERO, out);
+        hints.insert(hint_key, &record(counter), Duration::ZERO, out);
     });
 }
 
@@ -71,7 +71,7 @@ fn round(
 fn rate_limits_incoming_hints() {
     let mut hints = hints();
     let mut admitted = |at: Instant| {
-        let small = cell(1);
+        let small = record(1);
         (0..3 * PER_ROUND)
             .filter(|_| hints.admit(&small, at))
             .count()
@@ -191,7 +191,7 @@ fn delivers_orphan_to_all_owners() {
     let [(id, key, siblings)] = &own[..] else {
         panic!("{own:?}");
     };
-    assert_eq!((key, siblings), (&hint_key(1, 1).0, &cell(1)));
+    assert_eq!((key, siblings), (&hint_key(1, 1).0, &record(1)));
     let confirmed = |hints: &mut Hints, from| {
         run_at(Instant::ZERO, |out| {
             hints.handle_ack(from, *id, owners_of, out)
@@ -391,7 +391,7 @@ fn new_write_resets_hint_age() {
     let lifetime = HintSettings::DEFAULT.lifetime;
     let again = Instant::ZERO + lifetime * 3 / 4;
     run_at(again, |out| {
-        hints.insert(&hint_key, &cell(2), Duration::ZERO, out)
+        hints.insert(&hint_key, &record(2), Duration::ZERO, out)
     });
     let mut expired = |now| run_at(now, |out| hints.deliver(STAGE, |_| vec![], |_| vec![], out)).0;
     assert_eq!(expired(Instant::ZERO + lifetime), []);

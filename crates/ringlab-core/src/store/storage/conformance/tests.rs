@@ -11,7 +11,7 @@ use crate::store::storage::disk::MemoryDisk;
 struct MemoryFixture(MemoryEngine);
 
 impl EngineFixture for MemoryFixture {
-    type Cells = MemoryEngine;
+    type Engine = MemoryEngine;
 
     fn open(&mut self) -> Result<MemoryEngine, String> {
         Ok(std::mem::take(&mut self.0).reopened())
@@ -73,9 +73,9 @@ struct BuggyFixture {
 }
 
 impl EngineFixture for BuggyFixture {
-    type Cells = BuggyEngine<Lsm<MemoryDisk>>;
+    type Engine = BuggyEngine<Lsm<MemoryDisk>>;
 
-    fn open(&mut self) -> Result<Self::Cells, String> {
+    fn open(&mut self) -> Result<Self::Engine, String> {
         let mut engine = self.fixture.open()?;
         if let (Bug::RecoverySkips, Some(last)) = (self.bug, self.last.take()) {
             let removed = engine.put(&last, &Siblings::default());
@@ -92,7 +92,7 @@ impl EngineFixture for BuggyFixture {
         })
     }
 
-    fn close(&mut self, engine: Self::Cells) {
+    fn close(&mut self, engine: Self::Engine) {
         self.last = engine.last.map(|(key, _)| key);
         self.fixture.close(engine.inner);
     }

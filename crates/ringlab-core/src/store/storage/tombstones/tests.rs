@@ -32,7 +32,7 @@ fn scan_in_steps(storage: &Storage, budget: usize) -> Vec<(Key, Siblings)> {
     let (mut all, mut from) = (Vec::new(), Token(0));
     loop {
         let found = storage.tombstones(from, budget);
-        all.extend(found.cells);
+        all.extend(found.records);
         match found.until {
             Some(Token(u64::MAX)) | None => return all,
             Some(until) => from = Token(until.0 + 1),
@@ -76,7 +76,7 @@ fn scan_skips_tombstone_over_preloaded_row() {
         deleted.write(Dot { actor, counter }, deleted.context(), None);
         storage.join(&key(number), &deleted);
     }
-    let found = storage.tombstones(Token(0), 10).cells;
+    let found = storage.tombstones(Token(0), 10).records;
     assert_eq!(found, [(key(2), storage.get(&key(2)))]);
     assert_eq!(storage.load().keys, 0);
 }

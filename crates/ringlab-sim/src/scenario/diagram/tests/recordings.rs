@@ -55,7 +55,7 @@ impl Recorder {
             ring,
             settings,
             keyspace: Arc::new(KeyspaceBuilder::new(0).finish()),
-            cells: Vec::new(),
+            records: Vec::new(),
             coordinators: Vec::new(),
         };
         let mut cluster = Cluster::running(origin, START_TIME, SEED);

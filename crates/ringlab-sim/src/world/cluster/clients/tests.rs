@@ -61,7 +61,7 @@ fn request_times_out_when_coordinator_crashes() {
         ring: Ring::with_nodes(8, specs).unwrap(),
         settings: SMALL_SETTINGS,
         keyspace: Arc::new(KeyspaceBuilder::new(0).finish()),
-        cells: Vec::new(),
+        records: Vec::new(),
         coordinators: vec![NodeId(0)],
     };
     let mut cluster = Cluster::running(origin, Instant::ZERO, 1);

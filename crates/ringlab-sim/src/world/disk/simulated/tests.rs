@@ -97,14 +97,14 @@ fn counts_loss_of_synced_data() {
     }
 }
 
-fn cell(number: u8) -> Siblings {
+fn record(number: u8) -> Siblings {
     Siblings::preloaded(Value::new(&vec![number; usize::from(number % 50)]).unwrap())
 }
 
 fn content<D: Disk>(lsm: &Lsm<D>) -> Result<Content, LsmError> {
     let mut content = Content::new();
-    lsm.visit(TokenRange::whole(Token(0)), &mut |key, cell| {
-        content.insert(key.clone(), cell.clone());
+    lsm.visit(TokenRange::whole(Token(0)), &mut |key, record| {
+        content.insert(key.clone(), record.clone());
         ControlFlow::Continue(())
     })?;
     Ok(content)
@@ -117,10 +117,10 @@ fn write(shared: &Shared) -> (Vec<Content>, usize) {
     let mut run = || -> Result<(), LsmError> {
         let mut lsm = Lsm::open(shared.clone(), TINY)?;
         for number in 0..WRITES {
-            let (key, cell) = (key(number % 20), cell(number));
-            lsm.put(&key, &cell)?;
+            let (key, record) = (key(number % 20), record(number));
+            lsm.put(&key, &record)?;
             let mut state = states.last().unwrap().clone();
-            state.insert(key, cell);
+            state.insert(key, record);
             states.push(state);
             if number % 5 == 4 {
                 synced = lsm.sync()?.0 as usize;
@@ -277,10 +277,10 @@ fn check_reads((seed, faults): (u64, DiskFaults), inject_bug: bool) -> Result<()
         written
             .entry(key(number % 20))
             .or_default()
-            .insert(cell(number));
+            .insert(record(number));
     }
     let was_written =
-        |key: &Key, cell: &Siblings| written.get(key).is_some_and(|all| all.contains(cell));
+        |key: &Key, record: &Siblings| written.get(key).is_some_and(|all| all.contains(record));
     for _ in 0..3 {
         write(&shared);
         shared.borrow_mut().crash();
@@ -296,12 +296,12 @@ fn check_reads((seed, faults): (u64, DiskFaults), inject_bug: bool) -> Result<()
             };
             for number in 0..20 {
                 let key = key(number);
-                if let Ok(Some(cell)) = lsm.get(&key) {
-                    prop_assert!(was_written(&key, &cell), "{key:?} was never {cell:?}");
+                if let Ok(Some(record)) = lsm.get(&key) {
+                    prop_assert!(was_written(&key, &record), "{key:?} was never {record:?}");
                 }
             }
-            let _ = lsm.visit(TokenRange::whole(Token(0)), &mut |key, cell| {
-                assert!(was_written(key, cell), "{key:?} was never {cell:?}");
+            let _ = lsm.visit(TokenRange::whole(Token(0)), &mut |key, record| {
+                assert!(was_written(key, record), "{key:?} was never {record:?}");
                 ControlFlow::Continue(())
             });
         }
