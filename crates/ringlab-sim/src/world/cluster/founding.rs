@@ -1,4 +1,7 @@
 //! Builds a cluster from its initial state.
+//!
+//! The *founders* are the members of the initial ring. Each is created with the layout and its share of
+//! the data, so none has to join. The constructors differ in how the founders then start.
 
 use std::sync::Arc;
 
@@ -25,7 +28,8 @@ use crate::world::random::SimRng;
 use crate::world::schedule::Schedule;
 
 impl Cluster {
-    /// Starts a cluster as the server does, on disks of `disk_bytes` each.
+    /// Starts a cluster as the server does, on disks of `disk_bytes` each. A node gives up unrecoverable
+    /// data only when the caller tells it to.
     pub(crate) fn like_server(
         origin: InitialState,
         world: WorldOptions,
@@ -47,6 +51,7 @@ impl Cluster {
         let (world, store) = (WorldOptions::DATA_CENTRE, LsmSettings::SMALL);
         let mut cluster = Self::without_nodes(&origin, world, now, seed, store);
         for id in cluster.add_founders(origin, 0) {
+            // This takes the place of `Input::Start`, after which a node would compare its data.
             let mut effects = Vec::new();
             if let Some(host) = cluster.hosts.get_mut(&id) {
                 host.node
@@ -59,6 +64,8 @@ impl Cluster {
         cluster
     }
 
+    /// Starts a cluster on unlimited disks, with the storage settings `store`. Its first layout has
+    /// `layout_version`.
     pub(crate) fn build(
         origin: InitialState,
         world: WorldOptions,
@@ -72,6 +79,7 @@ impl Cluster {
         cluster
     }
 
+    /// Creates and starts the founders, and connects them once all are running.
     fn start_founders(&mut self, origin: InitialState, layout_version: u64) {
         let founders = self.add_founders(origin, layout_version);
         for &id in &founders {
@@ -82,7 +90,7 @@ impl Cluster {
         }
     }
 
-    /// Creates the nodes with their data, and returns their ids. They have yet to be started.
+    /// Creates the founders with their data, and returns their ids. They have yet to be started.
     fn add_founders(&mut self, origin: InitialState, layout_version: u64) -> Vec<NodeId> {
         let (ring, settings) = (Arc::new(origin.ring), origin.settings);
         let mut held = held_ranges(&ring, settings.replication);
@@ -103,6 +111,7 @@ impl Cluster {
         founders
     }
 
+    /// Creates the network and the clients, to which the founders have yet to be added.
     fn without_nodes(
         origin: &InitialState,
         world: WorldOptions,
