@@ -28,6 +28,8 @@ const STAGE: Stage = Stage {
     version: 5,
     step: Step::Committed,
 };
+/// The values that the fixtures were recorded with.
+const SETTINGS: Settings = Settings::DEFAULT.without_gossip_and_anti_entropy();
 const EPOCH: Epoch = Epoch {
     number: 6,
     by: NODE,
@@ -106,7 +108,7 @@ fn background() -> Vec<Message> {
         gossip(Probe::PingRequest { node, number }),
         gossip(Probe::Ack { node, origin, number }),
         Settings(SettingsMessage::ChangeRequest([(Setting::W, 3)].into())),
-        Settings(SettingsMessage::Update(Box::default())),
+        Settings(SettingsMessage::Update(Box::new(SETTINGS.into()))),
         Settings(SettingsMessage::Ack(EPOCH)),
         TombstoneGc(TombstoneGcMessage::Check { number, stage: STAGE, tombstones: records().into() }),
         TombstoneGc(TombstoneGcMessage::Confirm { number, indices: vec![0, 2] }),
@@ -178,7 +180,7 @@ fn requests() -> Vec<Request> {
         Request::Assign(NodeId(2), vec![contact()]),
         Request::Admin(AdminRequest::Change(change)),
         Request::Admin(AdminRequest::Cancel),
-        Request::Admin(AdminRequest::Settings([(Setting::R.into(), 1)].into())),
+        Request::Admin(AdminRequest::Settings([(Setting::R, 1)].into())),
         Request::Admin(AdminRequest::AcceptLoss(NODE)),
     ]
 }
@@ -220,7 +222,7 @@ fn node_report() -> NodeReport {
     NodeReport {
         state: NodeState::Live,
         layout: Some(layout),
-        settings: Settings::DEFAULT.without_gossip_and_anti_entropy().into(),
+        settings: SETTINGS.into(),
         has_deferred_change: true,
         unsynced_version: 5,
         load: LOAD,
