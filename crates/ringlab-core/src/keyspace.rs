@@ -24,6 +24,7 @@ pub use self::builder::KeyspaceBuilder;
 pub use self::census::{Census, moved_by_modulo};
 pub use self::load::{Imbalance, KEY_BYTES_MAX, KeyError, LOAD_MAX, Load};
 pub use self::sorting::Sorting;
+pub use crate::ring::hash::spread;
 
 use self::arena::Arena;
 use self::hottest::{BlockMaxima, Hottest};
@@ -218,17 +219,6 @@ impl Keyspace {
     fn requests_of(&self, row: u32) -> u64 {
         self.requests_before[row as usize + 1] - self.requests_before[row as usize]
     }
-}
-
-/// Turns a token into a hash for a table or a sample. It is a bijection.
-///
-/// A token will not do by itself. Keys may come in token order or from one node's ranges, and then
-/// share their high bits; those of one node under `hash mod n` may share their low bits.
-#[doc(hidden)] // For ringlab-plan.
-#[inline]
-pub const fn spread(token: u64) -> u64 {
-    let product = (token ^ token >> 32).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-    product ^ product >> 32
 }
 
 impl Default for Keyspace {

@@ -43,7 +43,7 @@ pub use self::client::{Client, Fitness, Next};
 pub use self::model::condition::{Condition, ETag};
 pub use self::node::Node;
 pub use self::protocol::{
-    AdminCommand, AdminError, Effect, Event, Input, Outcome, PeerMessage, Refusal, Request,
-    RequestId, Timer,
+    AdminCommand, AdminError, Answer, Effect, Event, Input, Outcome, PeerMessage, Random, Refusal,
+    Request, RequestId, Timer,
 };
 pub use self::sequencer::{Attempt, Sequencer, next_epoch};

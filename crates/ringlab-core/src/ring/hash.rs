@@ -3,6 +3,10 @@
 //! Keys are hashed with [SeaHash](https://docs.rs/seahash), which is portable. The raw bytes are
 //! hashed directly, because `std::hash::Hash` adds length prefixes of platform-dependent width.
 
+mod mixing;
+
+pub use self::mixing::{mix, spread, virtual_token_of};
+
 #[cfg(test)]
 mod tests;
 
@@ -49,23 +53,4 @@ pub fn token(key: &[u8]) -> Token {
 #[must_use]
 pub fn virtual_token(name: &[u8], index: u32) -> Token {
     virtual_token_of(token(name), index)
-}
-
-/// Computes [`virtual_token`] from a precomputed name hash, so a ring hashes each name only once.
-#[inline]
-#[doc(hidden)] // For ringlab-plan.
-pub const fn virtual_token_of(name: Token, index: u32) -> Token {
-    const GOLDEN_GAMMA: u64 = 0x9e37_79b9_7f4a_7c15;
-    let steps = (index as u64).wrapping_add(1);
-    Token(mix(name.0.wrapping_add(steps.wrapping_mul(GOLDEN_GAMMA))))
-}
-
-/// Applies SplitMix64's finaliser, a bijection in which every output bit depends on every input
-/// bit.
-#[inline]
-#[doc(hidden)] // For ringlab-plan.
-pub const fn mix(state: u64) -> u64 {
-    let mixed = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    mixed ^ (mixed >> 31)
 }

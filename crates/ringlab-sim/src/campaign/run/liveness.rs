@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use ringlab_core::ring::{NodeId, NodeSpec, Ring};
 use ringlab_core::store::model::health::Health;
-use ringlab_core::store::model::settings::{AntiEntropy, Epoch, Setting, TOMBSTONE_GRACE};
+use ringlab_core::store::model::settings::{AntiEntropy, Epoch, Setting, Settings};
 use ringlab_core::store::protocol::NodeState;
 use ringlab_core::store::protocol::layout::{Layout, Stage};
 use ringlab_core::time::Instant;
@@ -98,7 +98,7 @@ impl Run<'_> {
     /// has the old values, which later reads must not return.
     fn exercise_tombstone_gc(&mut self) -> bool {
         let grace = self.trial.setup.settings.tombstone_grace;
-        if grace >= TOMBSTONE_GRACE {
+        if grace >= Settings::DEFAULT.tombstone_grace {
             return true;
         }
         let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();

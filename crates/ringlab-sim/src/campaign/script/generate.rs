@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use ringlab_core::ring::{Replication, Spread};
 use ringlab_core::store::model::settings::{
-    AntiEntropy, GossipSettings, HintSettings, ReadRepair, Settings, Strictness, TOMBSTONE_GRACE,
+    AntiEntropy, GossipSettings, HintSettings, ReadRepair, Settings, Strictness,
 };
 
 use super::{Action, Choices, MembershipAction, Recipients, Script, Setup, Step};
@@ -85,7 +85,7 @@ impl Setup {
         let tombstone_grace = if one_in(3, rng) {
             swarm.max_duration() * 3 + Duration::from_secs(2)
         } else {
-            TOMBSTONE_GRACE
+            Settings::DEFAULT.tombstone_grace
         };
         let mut settings = Settings {
             replication: Replication {

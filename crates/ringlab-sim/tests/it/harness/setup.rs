@@ -6,7 +6,7 @@ use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab_core::ring::{NodeId, NodeSpec, Replication, Spread, Weight};
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::settings::{
-    GossipSettings, HintSettings, ReadRepair, Setting, Settings, Strictness, TOMBSTONE_GRACE,
+    GossipSettings, HintSettings, ReadRepair, Setting, Settings, Strictness,
 };
 use ringlab_core::store::storage::LsmSettings;
 use ringlab_sim::world::cluster::WorldOptions;
@@ -91,7 +91,7 @@ impl Setup {
             strictness: Strictness::Strict,
             read_repair: ReadRepair::Background,
             gossip: Some(GossipSettings::default()),
-            tombstone_grace: TOMBSTONE_GRACE,
+            tombstone_grace: Settings::DEFAULT.tombstone_grace,
             hint_lifetime: HintSettings::DEFAULT.lifetime,
             overrides: Vec::new(),
         }
