@@ -15,8 +15,8 @@ use std::ops::Deref;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedMap;
 use ringlab_sim::engine::protocol::HistoryEntry;
 use yew::prelude::*;
 

@@ -8,8 +8,8 @@ use clap::Args;
 use indicatif::HumanBytes;
 use ringlab_client::http::{Client, Method};
 use ringlab_client::{ApiError, NodeCondition, NodeStatus, Status};
+use ringlab_core::internal::supervision::Problem;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::supervision::Problem;
 use serde::Deserialize;
 
 use crate::output::{Output, node_list, style, table};

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::{Result, anyhow};
 use clap::Args;
-use ringlab_server::offline;
+use ringlab_server::internal::mark_restored_for_command;
 use serde_json::json;
 
 use crate::output::Output;
@@ -21,8 +21,7 @@ pub(crate) struct Restored {
 impl Restored {
     pub(crate) fn run(&self) -> Result<()> {
         // The error's message already includes its sources.
-        let marked =
-            offline::mark_restored_for_command(&self.data).map_err(|error| anyhow!("{error}"))?;
+        let marked = mark_restored_for_command(&self.data).map_err(|error| anyhow!("{error}"))?;
         let paths: Vec<_> = marked
             .iter()
             .map(|path| path.display().to_string())

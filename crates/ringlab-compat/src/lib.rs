@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::pair::Key;
-use ringlab::store::{
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::{
     AdminCommand, AdminError, Effect, Event, Input, Node, Outcome, Request, RequestId, Timer,
 };
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 use ringlab_disk::directory::Directory;
 
 /// Nodes connected by a network without delay, on a virtual clock.

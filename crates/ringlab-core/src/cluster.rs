@@ -6,10 +6,10 @@ mod gc;
 mod lineage;
 mod changes;
 mod keys;
-mod plain;
+pub(crate) mod plain;
 mod requests;
 #[cfg(feature = "serde")]
-mod backup;
+pub(crate) mod backup;
 #[cfg(feature = "serde")]
 mod load;
 #[cfg(feature = "serde")]
@@ -18,15 +18,14 @@ mod membership;
 mod agreement;
 mod moves;
 mod inspection;
-#[doc(hidden)]
-pub mod driver;
+pub(crate) mod driver;
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
 #[cfg(feature = "serde")]
-pub use self::backup::{Export, Import, ImportOptions, Imported};
+pub use self::backup::{ImportOptions, Imported};
 pub use self::builder::ClusterBuilder;
 use self::changes::Changes;
 use self::driver::Driver;
@@ -34,8 +33,6 @@ use self::gc::Collector;
 use self::lineage::Lineage;
 pub use self::membership::Moved;
 pub use self::moves::KeyMove;
-#[doc(hidden)]
-pub use self::plain::Record;
 pub use self::requests::Route;
 use crate::ring::NodeId;
 use crate::ring::hash_ring::HashRing;

@@ -16,7 +16,7 @@ pub struct Malformed;
 /// ```
 /// # use ringlab_core as ringlab;
 /// let mut out = Vec::new();
-/// ringlab::codec::write_varint(&mut out, 300);
+/// ringlab::internal::codec::write_varint(&mut out, 300);
 /// assert_eq!(out, [0x80 | 44, 2], "44 + 2 * 128");
 /// ```
 pub fn write_varint(out: &mut Vec<u8>, mut number: u64) {
@@ -37,7 +37,7 @@ pub fn write_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
 ///
 /// ```
 /// # use ringlab_core as ringlab;
-/// use ringlab::codec::{Malformed, Reader, write_bytes, write_varint};
+/// use ringlab::internal::codec::{Malformed, Reader, write_bytes, write_varint};
 /// let mut out = Vec::new();
 /// write_varint(&mut out, 300);
 /// write_bytes(&mut out, b"left-pad");
@@ -115,7 +115,7 @@ impl<'a> Reader<'a> {
     ///
     /// Returns [`Malformed`] if fewer than eight bytes remain.
     #[inline]
-    pub fn fixed_u64(&mut self) -> Result<u64, Malformed> {
+    pub(crate) fn fixed_u64(&mut self) -> Result<u64, Malformed> {
         let (word, rest) = self.rest.split_first_chunk().ok_or(Malformed)?;
         self.rest = rest;
         Ok(u64::from_le_bytes(*word))
@@ -124,7 +124,7 @@ impl<'a> Reader<'a> {
     /// Returns the unread input.
     #[must_use]
     #[inline]
-    pub const fn rest(&self) -> &'a [u8] {
+    pub(crate) const fn rest(&self) -> &'a [u8] {
         self.rest
     }
 

@@ -8,11 +8,11 @@
 
 mod arena;
 mod builder;
-mod census;
+pub(crate) mod census;
 mod column;
 mod hottest;
 mod load;
-mod sorting;
+pub(crate) mod sorting;
 mod token_index;
 #[cfg(test)]
 mod tests;
@@ -21,10 +21,10 @@ use std::fmt;
 use std::ops::Range;
 
 pub use self::builder::KeyspaceBuilder;
-pub use self::census::{Census, moved_by_modulo};
+pub use self::census::Census;
 pub use self::load::{Imbalance, KEY_BYTES_MAX, KeyError, LOAD_MAX, Load};
-pub use self::sorting::Sorting;
-pub use crate::ring::hash::spread;
+pub(crate) use self::sorting::Sorting;
+pub(crate) use crate::ring::hash::spread;
 
 use self::arena::Arena;
 use self::hottest::{BlockMaxima, Hottest};

@@ -41,7 +41,7 @@
 //! ```
 
 mod options;
-mod results;
+pub(crate) mod results;
 mod error;
 
 #[doc(no_inline)]
@@ -51,8 +51,7 @@ pub use self::error::{Error, Result};
 pub use self::options::{
     Condition, IncrementOptions, ListOptions, ReadOptions, TouchOptions, WriteOptions,
 };
+pub(crate) use self::results::system_time;
 pub use self::results::{Count, Entry, Page, Value, Versions, Written};
-#[doc(hidden)]
-pub use self::results::{only_value, system_time};
 #[doc(inline)]
 pub use crate::store::api::Code;

@@ -8,12 +8,14 @@ pub mod kv;
 pub mod store;
 pub mod ring;
 pub mod keyspace;
-pub mod codec;
-pub mod sorted;
+mod codec;
+mod sorted;
 pub mod time;
+#[doc(hidden)]
+pub mod internal;
 
 #[cfg(any(test, feature = "testing"))]
-pub mod property;
+mod property;
 
 #[cfg(feature = "store")]
 pub use cluster::{Cluster, ClusterBuilder};

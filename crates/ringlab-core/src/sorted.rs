@@ -19,8 +19,6 @@ use std::fmt;
 use std::ops::{Bound, Index, RangeBounds};
 use std::{slice, vec};
 
-pub use self::entry::Entry;
-
 pub use self::set::SortedSet;
 #[cfg(feature = "store")]
 pub(crate) use self::sort::collect_tree;
@@ -30,7 +28,7 @@ pub use self::sort::{sort, sort_by, sort_by_key};
 ///
 /// ```
 /// # use ringlab_core as ringlab;
-/// use ringlab::sorted::SortedMap;
+/// use ringlab::internal::sorted::SortedMap;
 /// let mut loads: SortedMap<_, _> = [("birch", 1), ("amber", 2)].into_iter().collect();
 /// loads.insert("cedar", 3);
 /// assert!(loads.keys().eq(&["amber", "birch", "cedar"]));

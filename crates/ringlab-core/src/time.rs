@@ -3,12 +3,12 @@
 //! The resolution is one microsecond, because a round trip within a data centre takes less than a
 //! millisecond.
 
-mod durations;
+pub(crate) mod durations;
 
 use std::ops::{Add, AddAssign, Sub};
 use std::time::Duration;
 
-pub use self::durations::{doubled, micros};
+pub(crate) use self::durations::{doubled, micros};
 
 /// A point in time, in microseconds since an origin chosen by the caller.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -74,8 +74,8 @@ pub(crate) fn without_flags(message: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use ringlab_core::internal::supervision::Problem;
     use ringlab_core::ring::NodeId;
-    use ringlab_core::store::supervision::Problem;
 
     use super::*;
 

@@ -1,6 +1,8 @@
 //! The errors of requests, which the core defines, and their form between processes.
 
-pub(crate) use ringlab_core::store::api::{ApiError, ApiResult, Code, Remedy};
+pub(crate) use ringlab_core::internal::api::{ApiResult, Remedy};
+pub(crate) use ringlab_core::kv::Code;
+pub(crate) use ringlab_core::store::ApiError;
 
 /// Encodes an error for a peer, as the HTTP API does for a client.
 pub(crate) fn to_json(error: &ApiError) -> String {

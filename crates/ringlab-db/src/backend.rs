@@ -10,11 +10,11 @@ mod shards;
 use std::collections::BTreeMap;
 
 use futures_util::future::{BoxFuture, join_all};
-use ringlab_core::ring::hash::Token;
-use ringlab_core::store::api::{
+use ringlab_core::internal::api::{
     Counted, Increment, Operation, Page, Quorum, Reply, Scan, Touch, Update, Versions, Write,
     Written,
 };
+use ringlab_core::ring::hash::Token;
 
 pub use self::limits::{KeyLimit, Limit, Permit, Refusals, Usage, share_of};
 pub use self::scheduler::Scheduler;

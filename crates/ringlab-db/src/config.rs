@@ -7,7 +7,7 @@ pub(crate) mod valkey;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use ringlab_core::store::storage::CACHE_BYTES;
+use ringlab_core::internal::storage::CACHE_BYTES;
 
 pub use self::peering::Peering;
 use crate::Error;

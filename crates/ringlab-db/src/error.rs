@@ -4,7 +4,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use ringlab_core::store::api::Surface;
+use ringlab_core::internal::api::Surface;
 use ringlab_core::store::storage::disk::DiskError;
 use ringlab_disk::directory::Directory;
 

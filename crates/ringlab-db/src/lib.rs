@@ -27,8 +27,7 @@
 //!
 //! # Modules
 //!
-//! Each uses only those below it. The ones that are public but hidden are for `ringlab-server`, and are
-//! not part of the stable API.
+//! Each uses only those below it. What `ringlab-server` needs from them is in the hidden module `internal`.
 //!
 //! | Module | Job |
 //! |---|---|
@@ -42,30 +41,33 @@
 //! | `watches` | the keys that callers wait for |
 //! | `backend` | the key operations that every store has, and the limits on them |
 
+// The attribute `doc(hidden)` exempts what `internal` exports from the lints on public documentation.
 mod database;
 pub mod offline;
 #[doc(hidden)]
-pub mod backup;
+mod backup;
 #[doc(hidden)]
-pub mod store;
+mod store;
 #[cfg(feature = "valkey")]
 pub mod valkey;
 #[doc(hidden)]
-pub mod cluster;
+mod cluster;
 mod peer;
 #[doc(hidden)]
-pub mod driver;
+mod driver;
 #[doc(hidden)]
-pub mod watches;
+mod watches;
 #[doc(hidden)]
-pub mod backend;
+mod backend;
 mod config;
 mod error;
 mod advice;
 mod api_error;
 #[doc(hidden)]
-pub mod socket;
+mod socket;
 mod clock;
+#[doc(hidden)]
+pub mod internal;
 
 /// Valkey or Redis as a backend. Without the feature `valkey`, only its options exist.
 #[cfg(not(feature = "valkey"))]
@@ -74,8 +76,6 @@ pub mod valkey {
 }
 
 pub use config::{Config, Peering, Tls};
-#[doc(hidden)]
-pub use database::Users as DirectoryUsers;
 pub use database::{BackupError, Database, Watcher};
 pub use error::Error;
 #[doc(no_inline)]

@@ -12,8 +12,8 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::future::{AbortHandle, AbortRegistration, Abortable};
 use futures_util::stream::FuturesUnordered;
+use ringlab_core::internal::api::{Versions, Watch};
 use ringlab_core::ring::hash::{Token, token};
-use ringlab_core::store::api::{Versions, Watch};
 use tokio::sync::{Notify, watch};
 use tokio::time::{interval, sleep, timeout};
 

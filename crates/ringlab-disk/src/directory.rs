@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use ringlab_core::store::storage::Task;
+use ringlab_core::internal::storage::Task;
 use ringlab_core::store::storage::disk::{Disk, DiskError, Operation};
 
 use self::file_id::FileId;

@@ -6,11 +6,11 @@ use std::env;
 use std::fs::File;
 use std::process::Command;
 
+use ringlab_core::internal::conformance::{TINY, key};
+use ringlab_core::internal::storage::{Lsm, LsmError, StorageEngine};
 use ringlab_core::store::model::pair::Value;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::storage::conformance::{TINY, key};
 use ringlab_core::store::storage::disk::DiskError;
-use ringlab_core::store::storage::{Lsm, LsmError, StorageEngine};
 use ringlab_disk::directory::Directory;
 
 const LIMITED: &str = "RINGLAB_TEST_DESCRIPTORS_LIMITED";

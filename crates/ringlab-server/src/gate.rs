@@ -7,7 +7,7 @@ use axum::body::Body;
 use axum::http::{HeaderValue, Method, Request, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use hyper::body::Incoming;
-use ringlab_db::cluster::RequestGate;
+use ringlab_db::internal::cluster::RequestGate;
 use tokio::sync::watch;
 
 use crate::Config;

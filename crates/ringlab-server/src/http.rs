@@ -30,9 +30,9 @@ use axum::extract::{MatchedPath, Request, State};
 use axum::http::{Method, Uri};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
-use ringlab_db::backend::{BULK_SLOTS, Backend, Scheduler, Shared};
-use ringlab_db::store::Store;
-use ringlab_db::watches::Watches;
+use ringlab_db::internal::backend::{BULK_SLOTS, Backend, Scheduler, Shared};
+use ringlab_db::internal::store::Store;
+use ringlab_db::internal::watches::Watches;
 use tower_service::Service;
 use utoipa_axum::router::OpenApiRouter;
 

@@ -3,7 +3,9 @@
 use axum::Json;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-pub(crate) use ringlab_core::store::api::{ApiError, ApiResult, Code};
+pub(crate) use ringlab_core::internal::api::ApiResult;
+pub(crate) use ringlab_core::kv::Code;
+pub(crate) use ringlab_core::store::ApiError;
 use serde::{Serialize, Serializer};
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};

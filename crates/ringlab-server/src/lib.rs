@@ -40,8 +40,6 @@ mod http_error;
 
 pub use config::Config;
 pub use dashboard::Dashboard;
-#[doc(hidden)]
-pub use dashboard::files::NOT_INCLUDED as DASHBOARD_NOT_INCLUDED;
 pub use listener::Certificate;
 #[doc(no_inline)]
 pub use ringlab_core::kv;
@@ -50,3 +48,11 @@ pub use ringlab_db::{
     BackupError, Config as DatabaseConfig, Database, Error, Peering, Tls, Watcher, offline, valkey,
 };
 pub use server::Server;
+
+/// What only the `ringlab` command needs. Any release may change it.
+#[doc(hidden)]
+pub mod internal {
+    pub use ringlab_db::internal::offline::{export_for_command, mark_restored_for_command};
+
+    pub use crate::dashboard::files::NOT_INCLUDED as DASHBOARD_NOT_INCLUDED;
+}

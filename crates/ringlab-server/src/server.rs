@@ -5,10 +5,10 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab_db::DirectoryUsers;
-use ringlab_db::cluster::{PeerPort, RequestGate};
-use ringlab_db::store::Store;
-use ringlab_db::watches::Watches;
+use ringlab_db::internal::cluster::{PeerPort, RequestGate};
+use ringlab_db::internal::database::DirectoryUsers;
+use ringlab_db::internal::store::Store;
+use ringlab_db::internal::watches::Watches;
 use tokio::time::sleep;
 
 use crate::gate::Gate;

@@ -13,7 +13,6 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::thread;
 
-use ringlab_db::driver::relay;
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
@@ -82,7 +81,7 @@ impl Worker {
         let run = move || match Builder::new_current_thread().enable_all().build() {
             Ok(runtime) => {
                 BACKGROUND.with(|cell| drop(cell.set(background)));
-                runtime.spawn(relay::install());
+                runtime.spawn(ringlab_db::internal::driver::install());
                 drop(started.send(Ok(runtime.handle().clone())));
                 drop(runtime.block_on(stopped));
             }

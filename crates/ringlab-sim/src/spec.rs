@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use ringlab_core::internal::sorted::SortedSet;
 use ringlab_core::keyspace::KEY_BYTES_MAX;
 use ringlab_core::ring::{NODE_POINTS_MAX, NodeId, NodeName, NodeSpec, Weight};
-use ringlab_core::sorted::SortedSet;
 use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
 use ringlab_core::store::model::settings::SettingError;
 use serde::{Deserialize, Serialize};

@@ -7,10 +7,10 @@ mod test_run;
 
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::Options as RequestOptions;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::{Key, VALUE_BYTES_MAX};
 use ringlab_core::store::model::settings::Setting;
-use ringlab_core::store::protocol::Options as RequestOptions;
 use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::{
     self, Command, CommandError, Condition, Fault, NodeRow, Refusal, Request, Revisions, Subject,

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use ringlab_core::internal::keyspace::moved_by_modulo;
 use ringlab_core::keyspace::{self, Census, Load};
 use ringlab_core::ring::hash::Token;
 use ringlab_core::ring::{NodeId, TokenRange};
@@ -142,7 +143,7 @@ impl Keyspace {
     #[wasm_bindgen(js_name = movedByModulo)]
     pub fn moved_by_modulo(&self, before: u32, after: u32) -> Vec<f64> {
         let rows = 0..self.keys.len();
-        flatten(keyspace::moved_by_modulo(&self.keys, rows, before, after))
+        flatten(moved_by_modulo(&self.keys, rows, before, after))
     }
 
     /// Returns up to `limit` rows with the most requests, hottest first.

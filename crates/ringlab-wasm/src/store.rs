@@ -14,11 +14,11 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use js_sys::{Array, Map};
 use ringlab_core::cluster::Moved;
+use ringlab_core::internal::api::Surface;
 use ringlab_core::kv::{
-    self, Condition, IncrementOptions, ListOptions, ReadOptions, TouchOptions, WriteOptions,
+    Condition, IncrementOptions, ListOptions, ReadOptions, TouchOptions, WriteOptions,
 };
-use ringlab_core::store::api::Surface;
-use ringlab_core::{Cluster, Node};
+use ringlab_core::{Cluster, Node, kv};
 use wasm_bindgen::prelude::*;
 
 pub use self::backup::{Export, Import};

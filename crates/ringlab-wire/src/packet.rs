@@ -1,8 +1,8 @@
 //! The calls that a [`Frame`] cannot hold, and how they share a connection with frames.
 
+use ringlab_core::internal::api::{IndexRequest, IndexSlice};
+use ringlab_core::internal::protocol::{Lead, Stage};
 use ringlab_core::ring::hash::Token;
-use ringlab_core::store::api::{IndexRequest, IndexSlice};
-use ringlab_core::store::protocol::layout::{Lead, Stage};
 use serde::{Deserialize, Serialize};
 
 use crate::{Error, Frame, PeerReport, Request, Response, decode, encode, parse};

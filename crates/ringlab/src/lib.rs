@@ -6,9 +6,9 @@
 //!
 //! 1. The [`Client`](store::Client) takes a [`Request`](store::Request), whose key has been hashed. It
 //!    sends that to the key's first healthy replica, a [node](store::Node).
-//! 2. That node's [coordinator](store::coordinator) looks up the N nodes that follow the hash on the
+//! 2. That node's coordinator looks up the N nodes that follow the hash on the
 //!    [`Ring`](ring::Ring).
-//! 3. It **reads** the key from R of those [replicas](store::replica), to learn which versions the put
+//! 3. It **reads** the key from R of those replicas, to learn which versions the put
 //!    replaces. A put that brings the context of an earlier read skips this step.
 //! 4. It **writes** the new version to one replica, usually its own, and copies that replica's record
 //!    to the others. It answers once W of them have synced it to disk.
@@ -73,11 +73,8 @@ pub use ringlab_core::{
 };
 
 // Inlining a module of another crate would give each of its items a page for every path to it.
-#[cfg(feature = "testing")]
 #[doc(no_inline)]
-pub use ringlab_core::property;
-#[doc(no_inline)]
-pub use ringlab_core::{cluster, codec, keyspace, ring, sorted, store, time};
+pub use ringlab_core::{cluster, keyspace, ring, store, time};
 #[doc(no_inline)]
 pub use ringlab_plan::{placement, plan};
 

@@ -1,6 +1,6 @@
 //! A bar chart: labelled rows for a few items, and columns sorted by value for many.
 
-use ringlab_core::sorted;
+use ringlab_core::internal::sorted;
 use yew::{AttrValue, Callback, Html, Properties, component, html};
 
 use super::figure::{Entry, Figure, Stops, use_width};

@@ -1,6 +1,6 @@
 //! A line chart with bands, event markers and a cursor.
 
-use ringlab_core::sorted;
+use ringlab_core::internal::sorted;
 use yew::{AttrValue, Callback, Html, Properties, component, html};
 
 use super::figure::{Entry, Figure, Stops, use_width};

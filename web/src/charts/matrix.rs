@@ -1,6 +1,6 @@
 //! A heat map of how much each source sends to each target.
 
-use ringlab_core::sorted;
+use ringlab_core::internal::sorted;
 use yew::{AttrValue, Callback, Html, Properties, component, html};
 
 use super::figure::{Entry, Figure, Stops, use_width};

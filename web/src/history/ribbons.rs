@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use ringlab_core::sorted;
+use ringlab_core::internal::sorted;
 use ringlab_sim::engine::protocol::Flow;
 
 use super::change::{Change, Placement};

@@ -2,8 +2,8 @@
 
 use std::cmp::Reverse;
 
+use ringlab_core::internal::sorted;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted;
 use ringlab_sim::engine::protocol::NodeTable;
 use ringlab_sim::lab::protocol::{Frame, Skew};
 use yew::prelude::*;

@@ -1,6 +1,6 @@
 //! Draws all the dots that look alike as one path, which keeps the document small.
 
-use ringlab_core::sorted::SortedMap;
+use ringlab_core::internal::sorted::SortedMap;
 
 use yew::prelude::*;
 

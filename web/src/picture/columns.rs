@@ -1,7 +1,7 @@
 //! Draws the nodes inside the ring: their wells or bars, fair shares, badges, zones and any partition.
 
+use ringlab_core::internal::sorted;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted;
 use yew::{Html, html};
 
 use super::layout::{Columns, Layout};

@@ -2,8 +2,8 @@
 //!
 //! A batch of keys arrives in an instant, so its dots leave one after another and take a moment.
 
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedMap;
 
 use super::dots::Dots;
 

@@ -7,7 +7,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo::render::request_animation_frame;
-use ringlab_core::sorted::SortedMap;
+use ringlab_core::internal::sorted::SortedMap;
 use yew::prelude::*;
 
 use super::batches::Batches;

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
+use ringlab_core::internal::sorted;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted;
 use ringlab_sim::engine::protocol::KeyLoad;
 use yew::{Html, Properties, component, html};
 

@@ -2,9 +2,9 @@
 
 use std::f64::consts::TAU;
 
+use ringlab_core::internal::sorted;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
-use ringlab_core::sorted;
 
 use super::cards::{self, Needs};
 use super::counts::Counts;

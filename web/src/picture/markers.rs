@@ -1,6 +1,6 @@
 //! Marks each virtual node on the rim, and the direction in which keys reach it.
 
-use ringlab_core::sorted;
+use ringlab_core::internal::sorted;
 use yew::{Html, html};
 
 use super::columns::{disc, node_style};

@@ -2,9 +2,9 @@
 
 use std::rc::Rc;
 
+use ringlab_core::internal::sorted;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
-use ringlab_core::sorted;
 use ringlab_sim::engine::protocol::{KeyLoad, NAMED_KEYS_MAX};
 use ringlab_sim::lab::protocol::Ownership;
 

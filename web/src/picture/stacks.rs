@@ -1,6 +1,6 @@
 //! Decides the order of the copies in each node's column.
 
-use ringlab_core::sorted;
+use ringlab_core::internal::sorted;
 
 use super::scene::Scene;
 

@@ -1,6 +1,6 @@
 //! Outlines the nodes of each zone, which stand side by side.
 
-use ringlab_core::sorted;
+use ringlab_core::internal::sorted;
 use yew::{Html, html};
 
 use super::layout::Columns;

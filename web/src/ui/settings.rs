@@ -1,6 +1,7 @@
 //! Formats the values of settings.
 
-use ringlab_core::store::model::settings::{Setting, Unit};
+use ringlab_core::internal::model::Unit;
+use ringlab_core::store::model::settings::Setting;
 
 /// Duration units in milliseconds, largest first.
 const DURATION_UNITS: [(u64, &str); 5] = [

@@ -7,10 +7,11 @@ use anyhow::Result;
 use indicatif::ProgressBar;
 use ringlab_client::http::{Client, Method};
 use ringlab_client::{ImportResponse, SettingList};
-use ringlab_core::store::api::{ApiResult, Code};
-use ringlab_core::store::backup::{Admission, Kind, Limits, Record, RepeatedKeys, at_line};
+use ringlab_core::internal::api::ApiResult;
+use ringlab_core::internal::backup::{Admission, Kind, Limits, Record, RepeatedKeys, at_line};
+use ringlab_core::internal::text::encode_key;
+use ringlab_core::kv::Code;
 use ringlab_core::store::model::settings::{Setting, Settings};
-use ringlab_core::store::text::encode_key;
 
 use super::reader::{from_core, read_lines};
 

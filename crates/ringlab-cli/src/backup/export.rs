@@ -10,7 +10,8 @@ use clap::Args;
 use indicatif::ProgressBar;
 use ringlab_client::Health;
 use ringlab_client::http::{Client, Method, Response, encode};
-use ringlab_core::store::backup::Kind;
+use ringlab_core::internal::backup::Kind;
+use ringlab_server::internal::export_for_command;
 use ringlab_server::offline::{self, ExportError};
 use serde_json::json;
 
@@ -85,12 +86,11 @@ impl Export {
         options.prefix = self.prefix.map(OsString::into_vec).unwrap_or_default();
         options.salvage = self.salvage;
         deliver(&file, output, |to, bar| {
-            let summary =
-                match offline::export_for_command(&options, to, |keys| bar.set_position(keys)) {
-                    // A closed pipe has its own exit status.
-                    Err(ExportError::Write(error)) => return Err(error.into()),
-                    result => result?,
-                };
+            let summary = match export_for_command(&options, to, |keys| bar.set_position(keys)) {
+                // A closed pipe has its own exit status.
+                Err(ExportError::Write(error)) => return Err(error.into()),
+                result => result?,
+            };
             let mut headline = format!("exported {}", key_count(summary.keys));
             if file != Path::new("-") {
                 headline += &format!(" to {}", file.display());

@@ -13,7 +13,8 @@ use clap::Args;
 use indicatif::ProgressBar;
 use ringlab_client::http::{Client, Method};
 use ringlab_client::{ApiError, ImportResponse};
-use ringlab_core::store::backup::{self, Kind, Limits};
+use ringlab_core::internal::backup;
+use ringlab_core::internal::backup::{Kind, Limits};
 use serde_json::json;
 
 use super::check::{Check, fetch_limits};

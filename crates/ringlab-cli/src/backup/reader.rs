@@ -4,8 +4,7 @@ use std::io::{BufRead, BufReader, Read};
 
 use anyhow::{Result, anyhow, bail};
 use ringlab_client::ApiError;
-use ringlab_core::store::api;
-use ringlab_core::store::backup::{Kind, Line, Reader};
+use ringlab_core::internal::backup::{Kind, Line, Reader};
 use serde::Deserialize;
 
 pub(super) const BUFFER_BYTES: usize = 128 << 10;
@@ -49,6 +48,6 @@ pub(super) fn read_lines(
 }
 
 /// Converts an error of the core to the one that a server would answer with.
-pub(super) fn from_core(error: api::ApiError) -> ApiError {
+pub(super) fn from_core(error: ringlab_core::store::ApiError) -> ApiError {
     ApiError::new(error.code.name(), error.to_string())
 }

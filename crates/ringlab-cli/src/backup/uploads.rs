@@ -7,7 +7,7 @@ use std::thread::{Scope, ScopedJoinHandle};
 use anyhow::Result;
 use indicatif::ProgressBar;
 use ringlab_client::{ApiError, Batch, ImportResponse};
-use ringlab_core::store::backup::{Record, Stored};
+use ringlab_core::internal::backup::{Record, Stored};
 
 /// Enough to keep the server's nodes busy, but few enough to store well within `--timeout`.
 const BATCH_LINES: usize = 4096;

@@ -9,7 +9,10 @@ use anyhow::{Context, Result, ensure};
 
 /// Writes `files` by their relative paths into `directory`, which must be missing or empty.
 pub(super) fn write(directory: &Path, files: &BTreeMap<String, &[u8]>) -> Result<()> {
-    ensure!(!files.is_empty(), ringlab_server::DASHBOARD_NOT_INCLUDED);
+    ensure!(
+        !files.is_empty(),
+        ringlab_server::internal::DASHBOARD_NOT_INCLUDED
+    );
     let name = directory.display();
     let mut existing = fs::create_dir_all(directory)
         .and_then(|()| fs::read_dir(directory))

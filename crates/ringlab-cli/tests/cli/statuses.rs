@@ -5,9 +5,9 @@ use std::io::{self, BufRead, BufReader, Write};
 use std::net::{Shutdown, TcpListener};
 use std::{fs, thread};
 
+use ringlab_core::internal::supervision::Problem;
 use ringlab_core::kv::Code;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::supervision::Problem;
 use serde_json::json;
 
 use crate::support::{Server, binary};

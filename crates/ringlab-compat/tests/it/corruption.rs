@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::PathBuf;
 
-use ringlab::ring::NodeId;
-use ringlab::store::{AdminCommand, Event};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::{AdminCommand, Event};
 
 use crate::directories::{Directories, files, spec};
 

@@ -6,15 +6,15 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use ringlab::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
-use ringlab::store::model::pair::Value;
-use ringlab::store::model::settings::{Setting, Settings};
-use ringlab::store::model::version::{ClusterId, Siblings, VersionVector};
-use ringlab::store::node::{Node, NodeResources, StartOptions};
-use ringlab::store::protocol::layout::{Layout, MembershipChange};
-use ringlab::store::{AdminCommand, Outcome, Request};
-use ringlab::time::Instant;
 use ringlab_compat::{Cluster, key};
+use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
+use ringlab_core::store::model::pair::Value;
+use ringlab_core::store::model::settings::{Setting, Settings};
+use ringlab_core::store::model::version::{ClusterId, Siblings, VersionVector};
+use ringlab_core::store::node::{Node, NodeResources, StartOptions};
+use ringlab_core::store::protocol::layout::{Layout, MembershipChange};
+use ringlab_core::store::{AdminCommand, Outcome, Request};
+use ringlab_core::time::Instant;
 use ringlab_disk::directory::Directory;
 use tempfile::TempDir;
 

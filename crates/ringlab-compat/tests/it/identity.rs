@@ -2,10 +2,11 @@
 
 use std::fs;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::settings::Settings;
-use ringlab::store::model::version::ClusterId;
-use ringlab::store::node::{Identity, Node, StartError, StartOptions};
+use ringlab_core::internal::node::Identity;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::settings::Settings;
+use ringlab_core::store::model::version::ClusterId;
+use ringlab_core::store::node::{Node, StartError, StartOptions};
 
 use crate::directories::{Directories, Files, files, fixture};
 

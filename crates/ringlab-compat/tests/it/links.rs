@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use ringlab::keyspace::KeyspaceBuilder;
-use ringlab::ring::NodeId;
-use ringlab::time::Instant;
+use ringlab_core::keyspace::KeyspaceBuilder;
+use ringlab_core::ring::NodeId;
+use ringlab_core::time::Instant;
 use ringlab_sim::dataset::loading::Loader;
 use ringlab_sim::dataset::packed::{pack, unpack};
 use ringlab_sim::engine::protocol::{Answer, ClusterSpec, Condition, KeySource};

@@ -1,11 +1,11 @@
 //! Nodes that return stale, wiped or removed neither lose writes nor resurrect deleted values.
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::settings::{Setting, Settings};
-use ringlab::store::node::Node;
-use ringlab::store::protocol::NodeState;
-use ringlab::store::{AdminCommand, Request};
 use ringlab_compat::key;
+use ringlab_core::internal::protocol::NodeState;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::settings::{Setting, Settings};
+use ringlab_core::store::node::Node;
+use ringlab_core::store::{AdminCommand, Request};
 
 use crate::directories::{Directories, Files, files, spec};
 

@@ -1,10 +1,10 @@
 //! Node directories from earlier releases open with all their data.
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::settings::{Setting, Settings, Strictness};
-use ringlab::store::model::version::Siblings;
-use ringlab::store::{Event, Node, Request};
 use ringlab_compat::key;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::settings::{Setting, Settings, Strictness};
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::{Event, Node, Request};
 
 use crate::directories::{Directories, Files, files, fixture};
 

@@ -25,7 +25,7 @@ use crate::store::{
 use crate::time::Instant;
 
 /// The id of every driver's cluster.
-pub const CLUSTER_ID: ClusterId = ClusterId(1);
+pub(crate) const CLUSTER_ID: ClusterId = ClusterId(1);
 
 /// Lets a test watch the nodes' effects, and withhold some. `()` withholds none.
 pub trait Interceptor {

@@ -140,7 +140,8 @@ impl Census {
 ///
 /// ```
 /// # use ringlab_core as ringlab;
-/// use ringlab::keyspace::{KeyspaceBuilder, moved_by_modulo};
+/// use ringlab::keyspace::KeyspaceBuilder;
+/// use ringlab::internal::keyspace::moved_by_modulo;
 /// let mut builder = KeyspaceBuilder::new(1_000);
 /// (0..1_000_u32).try_for_each(|key| builder.push(&key.to_le_bytes(), 1, None))?;
 /// let keyspace = builder.finish();

@@ -28,7 +28,9 @@ impl Ring {
     ///
     /// ```
     /// # use ringlab_core as ringlab;
-    /// use ringlab::{HashRing, codec::Reader, ring::Ring};
+    /// use ringlab::HashRing;
+    /// use ringlab::internal::codec::Reader;
+    /// use ringlab::ring::Ring;
     /// let ring = HashRing::builder().nodes(["amber", "birch"]).build()?;
     /// let mut bytes = Vec::new();
     /// ring.ring().encode(&mut bytes);

@@ -3,9 +3,9 @@
 //! Keys are hashed with [SeaHash](https://docs.rs/seahash), which is portable. The raw bytes are
 //! hashed directly, because `std::hash::Hash` adds length prefixes of platform-dependent width.
 
-mod mixing;
+pub(crate) mod mixing;
 
-pub use self::mixing::{mix, spread, virtual_token_of};
+pub(crate) use self::mixing::{spread, virtual_token_of};
 
 #[cfg(test)]
 mod tests;

@@ -15,7 +15,7 @@ impl<K: Ord, V> SortedMap<K, V> {
     ///
     /// ```
     /// # use ringlab_core as ringlab;
-    /// let mut counts = ringlab::sorted::SortedMap::new();
+    /// let mut counts = ringlab::internal::sorted::SortedMap::new();
     /// for name in ["birch", "amber", "birch"] {
     ///     *counts.entry(name).or_insert(0) += 1;
     /// }

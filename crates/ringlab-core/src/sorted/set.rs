@@ -9,7 +9,7 @@ use std::{slice, vec};
 ///
 /// ```
 /// # use ringlab_core as ringlab;
-/// use ringlab::sorted::SortedSet;
+/// use ringlab::internal::sorted::SortedSet;
 /// let names: SortedSet<_> = ["birch", "amber", "birch"].into_iter().collect();
 /// assert!(names.iter().eq(&["amber", "birch"]));
 /// ```
@@ -126,7 +126,7 @@ impl<T: Ord> SortedSet<T> {
 
     /// Returns whether every value of `other` is in this set.
     #[must_use]
-    pub fn is_superset(&self, other: &Self) -> bool {
+    pub(crate) fn is_superset(&self, other: &Self) -> bool {
         other.is_subset(self)
     }
 

@@ -33,7 +33,7 @@ mod operation;
 mod reply;
 mod deployment;
 mod slots;
-pub mod batch;
+pub(crate) mod batch;
 mod listing;
 mod scan;
 mod cursor;
@@ -52,9 +52,8 @@ pub use self::increment::{Counted, Increment};
 pub use self::listing::{Bounds, Content, Entry, Listing, ListingArguments, Order, Page, Scan};
 pub use self::object::Object;
 pub(crate) use self::object::is_printable;
-pub use self::operation::{
-    Arguments, KEY_BYTES_MAX, Operation, Quorum, TTL_SECONDS, Write, check_key,
-};
+pub(crate) use self::operation::check_key;
+pub use self::operation::{Arguments, KEY_BYTES_MAX, Operation, Quorum, TTL_SECONDS, Write};
 pub use self::ordered::{IndexRequest, IndexSlice, OrderedPlan};
 pub use self::precondition::{Conditions, Evaluation, Precondition};
 pub(crate) use self::refusals::STOP_BEFORE_FORCE;

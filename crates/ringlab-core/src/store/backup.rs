@@ -18,7 +18,7 @@ mod stored;
 
 use serde::Serialize;
 
-pub use self::admission::{Admission, Values};
+pub use self::admission::Admission;
 pub use self::limits::Limits;
 pub use self::reader::{Kind, Line, Reader, at_line};
 pub use self::record::Record;
@@ -30,7 +30,7 @@ use super::api::{ApiResult, Code, Entry, KEY_BYTES_MAX, Object, check_key};
 const FORMAT: &str = "ringlab-export";
 const VERSION: u32 = 1;
 /// Maximum length of a line. It fits 100 siblings of 1 MiB, the default limits, in base64.
-pub const LINE_BYTES_MAX: usize = 144 << 20;
+pub(crate) const LINE_BYTES_MAX: usize = 144 << 20;
 
 #[derive(Serialize)]
 struct Header {

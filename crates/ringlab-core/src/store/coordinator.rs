@@ -58,7 +58,6 @@ use crate::store::protocol::{
 };
 use crate::time::Instant;
 
-pub use self::candidates::FALLBACKS_MAX;
 pub(crate) use self::candidates::fallbacks;
 pub(crate) use self::fencing::check_not_overtaken;
 
@@ -77,7 +76,7 @@ pub const REQUESTS_IN_FLIGHT_MAX: usize = 16_384;
 const DISPLACEMENT_SCAN_MAX: usize = 1_024;
 /// Maximum number of peers in each of the generation cache and the unresponsive set. Evicted
 /// entries are rediscovered on demand.
-pub const TRACKED_PEERS_MAX: usize = 4_096;
+pub(crate) const TRACKED_PEERS_MAX: usize = 4_096;
 
 /// The lowest limit on the context of a value that expires or is written conditionally. A truncated
 /// context can let an older value survive on a stale replica, and reappear once this one is gone.

@@ -37,11 +37,11 @@ use self::peer_states::PeerStates;
 use self::probe_order::ProbeOrder;
 
 /// Maximum number of status updates piggybacked on a message.
-pub const UPDATES_PER_MESSAGE_MAX: usize = 8;
+pub(crate) const UPDATES_PER_MESSAGE_MAX: usize = 8;
 /// Each node retransmits an update about this many times log4(nodes).
-pub const RETRANSMIT_MULTIPLIER: u32 = 4;
+pub(crate) const RETRANSMIT_MULTIPLIER: u32 = 4;
 /// Consecutive unanswered probes after which a node stops marking peers down.
-pub const ISOLATION_THRESHOLD: u32 = 3;
+pub(crate) const ISOLATION_THRESHOLD: u32 = 3;
 /// A timer that fires more than `probe_timeout / PAUSE_DIVISOR` late indicates a local pause.
 const PAUSE_DIVISOR: u32 = 4;
 

@@ -83,7 +83,7 @@ impl Health {
     /// ```
     /// # use ringlab_core as ringlab;
     /// use ringlab::store::model::settings::Settings;
-    /// use ringlab::store::health::{Health, NodeHealth};
+    /// use ringlab::internal::node::{Health, NodeHealth};
     /// use ringlab::store::protocol::layout::Layout;
     /// use ringlab::{HashRing, ring::NodeId};
     ///

@@ -11,7 +11,7 @@ pub(crate) mod leader;
 mod steps;
 mod streaming;
 mod sweep;
-pub mod transfer;
+pub(crate) mod transfer;
 mod abort;
 mod takeover;
 pub(crate) mod poll;

@@ -12,16 +12,16 @@ mod expiry;
 mod fork;
 mod gossip;
 mod hints;
-mod identity;
+pub(crate) mod identity;
 mod in_memory;
 mod options;
 mod recovery;
 mod rejoin;
-mod repair;
+pub(crate) mod repair;
 mod replication;
 mod requests;
 mod settings;
-mod space;
+pub(crate) mod space;
 mod startup;
 mod status;
 #[cfg(test)]
@@ -49,16 +49,14 @@ use crate::time::Instant;
 use self::admin::PendingCommand;
 use self::clock::Reading;
 use self::downtime::Downtime;
-pub use self::identity::Identity;
+pub(crate) use self::identity::Identity;
 pub use self::options::{StartError, StartOptions};
 use self::repair::Repair;
-pub use self::repair::RepairStatus;
-pub use self::space::DiskUsage;
-pub use self::startup::{NodeResources, OpenError};
-#[doc(hidden)]
-pub use crate::store::coordinator::direct::DirectRead;
-pub use crate::store::membership::ownership::held_ranges;
-pub use crate::store::recovery::PossibleLoss;
+pub(crate) use self::repair::RepairStatus;
+pub(crate) use self::space::DiskUsage;
+pub use self::startup::NodeResources;
+pub(crate) use self::startup::OpenError;
+pub(crate) use crate::store::membership::ownership::held_ranges;
 
 /// One node of a cluster, as a deterministic state machine.
 ///

@@ -2,35 +2,33 @@
 //!
 //! The driver's types are exported from [`store`](crate::store).
 
-mod admin;
-#[doc(hidden)]
-pub mod contents;
-mod effect;
-mod events;
-mod input;
+pub(crate) mod admin;
+pub(crate) mod effect;
+pub(crate) mod events;
+pub(crate) mod input;
 pub mod layout;
 pub(crate) mod loss_log;
-pub mod merkle;
-mod messages;
+pub(crate) mod merkle;
+pub(crate) mod messages;
 pub(crate) mod outbox;
-mod outcome;
-mod request;
-mod timer;
+pub(crate) mod outcome;
+pub(crate) mod request;
+pub(crate) mod timer;
 #[cfg(feature = "wire")]
 mod wire;
 
-pub use self::admin::{AdminCommand, AdminError};
-pub use self::effect::{AppendId, Effect, Record};
-pub use self::events::{
+pub(crate) use self::admin::{AdminCommand, AdminError};
+pub(crate) use self::effect::{AppendId, Effect, Record};
+pub(crate) use self::events::{
     Event, ExchangeEnd, ExchangeRefusal, ExchangeStats, LOST_RANGES_REPORTED_MAX, NodeState, Phase,
 };
-pub use self::input::{Input, Random};
+pub(crate) use self::input::{Input, Random};
 pub(crate) use self::messages::{
     AntiEntropyMessage, MembershipMessage, Message, Probe, SettingsMessage, TombstoneGcMessage,
 };
-pub use self::messages::{Difference, ExchangeHeader, HintId, NewVersion, PeerMessage};
-pub use self::outcome::{Answer, Outcome, OutcomeSummary, Refusal};
+pub(crate) use self::messages::{Difference, ExchangeHeader, HintId, NewVersion, PeerMessage};
+pub(crate) use self::outcome::{Answer, Outcome, OutcomeSummary, Refusal};
 pub(crate) use self::request::Round;
-pub use self::request::{Command, Options, Request, RequestId, RequestKind};
-pub use self::timer::Timer;
+pub(crate) use self::request::{Command, Options, Request, RequestId, RequestKind};
+pub(crate) use self::timer::Timer;
 pub(crate) use self::timer::TimerId;

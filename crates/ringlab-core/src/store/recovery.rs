@@ -38,7 +38,7 @@ use self::bad_sectors::Probe;
 use self::checkpoints::Checkpoints;
 pub(crate) use self::fetch::KnownPage;
 use self::lost_acks::ServedResyncs;
-pub use self::possible_loss::PossibleLoss;
+pub(crate) use self::possible_loss::PossibleLoss;
 pub(crate) use self::possible_loss::{LossRecord, stored_possible_loss};
 use self::resync::Resync;
 use self::rollback::Verification;

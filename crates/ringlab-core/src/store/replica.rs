@@ -5,8 +5,8 @@
 //! is set, they operate on the hint held for that replica. Callers are responsible for checking
 //! ownership.
 
-pub mod handoff;
-pub mod journal;
+pub(crate) mod handoff;
+pub(crate) mod journal;
 
 mod background_sync;
 mod damage;
@@ -51,15 +51,12 @@ use crate::time::Instant;
 
 pub(crate) use self::damage::Damage;
 pub(crate) use self::data_loss::{millionths, single_token};
-pub use self::dedup::DEDUP_WINDOW;
+pub(crate) use self::dedup::DEDUP_WINDOW;
 use self::dedup::WriteDedup;
 use self::disk_health::DiskHealth;
 use self::disk_timer::DiskTimer;
-pub use self::durability::{
-    DISK_FULL_RETRY_INTERVAL, RESYNC_RETRY_INTERVAL, WORK_BYTES, WORK_INTERVAL,
-};
+pub(crate) use self::durability::{DISK_FULL_RETRY_INTERVAL, RESYNC_RETRY_INTERVAL, WORK_INTERVAL};
 pub(crate) use self::durability::{SLICE_INTERVAL, lsm_settings};
-pub use self::group_commit::APPENDS_WAITING_MAX;
 use self::group_commit::GroupCommit;
 use self::issuer::Issuer;
 pub(crate) use self::issuer::actor_epoch;

@@ -134,11 +134,6 @@ impl<T> Sequencer<T> {
         queue.waiting.is_empty() && queue.try_start(access)
     }
 
-    /// Like [`admit`](Self::admit), for any work on `key` that must run alone.
-    pub fn admit_alone(&mut self, key: &Key, ticket: T) -> Option<T> {
-        self.enqueue(key.clone(), Access::Exclusive, ticket)
-    }
-
     fn queue(&mut self, key: Key, access: Access) -> &mut Queue<T> {
         self.queues.entry(key).or_insert_with(|| Queue {
             running: 0,

@@ -7,17 +7,17 @@
 
 pub mod disk;
 
-mod batch;
-mod engine;
+pub(crate) mod batch;
+pub(crate) mod engine;
 #[cfg(any(test, feature = "testing"))]
-pub mod conformance;
+pub(crate) mod conformance;
 mod infallible;
 mod key_range;
 mod load;
-mod lsm;
+pub(crate) mod lsm;
 mod memory;
 mod preloaded;
-mod ranges;
+pub(crate) mod ranges;
 mod release;
 mod scan;
 mod tombstones;
@@ -36,23 +36,19 @@ use load::{LoadCounter, load_of};
 use preloaded::{PreloadedRow, PreloadedRows};
 use release::Sweep;
 
-pub use batch::Batch;
-pub use engine::{SequenceNumber, Stats, StorageEngine, Work};
+pub(crate) use batch::Batch;
+pub(crate) use engine::{SequenceNumber, StorageEngine, Work};
 pub(crate) use key_range::{KeyRange, OrderedRecords, boundary};
-pub use lsm::{
-    BLOCK_BYTES, CACHE_BYTES, Corruption, FILTER_ONE_IN, LOG_SEGMENT_BYTES, Lsm, LsmError,
-    LsmSettings, MEMTABLE_BYTES, MERGE_WIDTH, OutOfBounds, Part, Recovery, TABLES_MAX, Task,
-    TornTail,
-};
+pub(crate) use lsm::{Corruption, Lsm, LsmError, LsmSettings, Part, Task};
 pub(crate) use lsm::{
     OfflineStore, Safeguards, ScrubCursor, ballast, find_later_files, find_signs_of_older_manifest,
     is_engine_file, space,
 };
-pub use memory::MemoryEngine;
-pub use ranges::RangeSet;
+pub(crate) use memory::MemoryEngine;
+pub(crate) use ranges::RangeSet;
 pub(crate) use scan::{PAGE_BYTES, SLICE_BYTES};
 pub(crate) use tombstones::TombstoneScan;
-pub use tombstones::Tombstones;
+pub(crate) use tombstones::Tombstones;
 
 /// A replica's data: written records layered over preloaded rows.
 ///

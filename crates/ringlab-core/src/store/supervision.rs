@@ -28,7 +28,7 @@ pub use self::disk_space::{SharedDisk, SpaceEstimate};
 pub use self::joining::{JoinProgress, REJOIN_DELAY};
 pub use self::problems::Problem;
 pub use self::report::{Counters, NodeReport};
-pub use crate::store::Fitness;
+pub(crate) use crate::store::Fitness;
 
 /// The state of a cluster, pieced together from its nodes' reports.
 #[derive(Clone, Debug)]

@@ -37,20 +37,20 @@ use crate::time::Instant;
 
 /// Maximum number of tombstones tracked per node, at 32 bytes each. Others are picked up after some
 /// have been purged.
-pub const TOMBSTONES_WATCHED_MAX: usize = 1 << 20;
+pub(crate) const TOMBSTONES_WATCHED_MAX: usize = 1 << 20;
 /// Maximum number of records scanned per round. Fewer are scanned if they are large.
-pub const RECORDS_PER_ROUND: usize = 16_384;
+pub(crate) const RECORDS_PER_ROUND: usize = 16_384;
 /// Maximum number of tombstones per check.
-pub const TOMBSTONES_PER_CHECK_MAX: usize = 1_024;
+pub(crate) const TOMBSTONES_PER_CHECK_MAX: usize = 1_024;
 /// Maximum key bytes per check. The last key may exceed the limit.
-pub const BYTES_PER_CHECK_MAX: u64 = 4 << 20;
+pub(crate) const BYTES_PER_CHECK_MAX: u64 = 4 << 20;
 /// The longest interval between rounds. At this pace a million records take an hour to scan, so a
 /// larger store has shorter ones.
-pub const GC_INTERVAL: Duration = Duration::from_secs(60);
+pub(crate) const GC_INTERVAL: Duration = Duration::from_secs(60);
 /// How long a scan of all records should take.
 const PASS_TIME: Duration = Duration::from_secs(60 * 60);
 /// The assumed upper bound on message delay.
-pub const MESSAGE_AGE_MAX: Duration = Duration::from_secs(60 * 60);
+pub(crate) const MESSAGE_AGE_MAX: Duration = Duration::from_secs(60 * 60);
 /// The number of rounds per grace period, when the period is short.
 const ROUNDS_PER_GRACE: u32 = 16;
 /// The shortest interval between rounds, which leaves time for replies.

@@ -197,7 +197,7 @@ impl KeyLimit {
     }
 
     /// Waits for some units, for as long as that takes.
-    pub async fn acquire(&self, key: Token, units: usize) -> Permit {
+    pub(crate) async fn acquire(&self, key: Token, units: usize) -> Permit {
         let permit = self.free(key).acquire_many_owned(units as u32).await;
         permit.expect("the semaphore is never closed")
     }

@@ -10,7 +10,7 @@ use std::time::{self, Duration};
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use ringlab_core::store::api::batch::group_by_key;
+use ringlab_core::internal::batch::group_by_key;
 use tokio::time::{Instant, timeout_at};
 
 use super::{KeyLimit, Permit, Shard, Usage};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
-use ringlab_core::store::api::batch::group_by_key;
+use ringlab_core::internal::batch::group_by_key;
 
 use super::{Backend, Shard, WHOLE_STORE};
 

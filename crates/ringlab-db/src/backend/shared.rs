@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use ringlab_core::ring::hash::token;
-use ringlab_core::store::api::{
+use ringlab_core::internal::api::{
     Change, Counted, Increment, Page, Quorum, REQUESTS_MAX, Scan, Touch, Update, Versions, Write,
     Written,
 };
+use ringlab_core::ring::hash::token;
 
 use super::updates::Updates;
 use super::{Backend, Counts, KeyLimit, KeySizes, KeyState, Refusals, Shard, Usage, WriteReport};

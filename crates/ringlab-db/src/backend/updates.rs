@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use ringlab_core::store::api::{Change, Counted, UpdateQueues};
+use ringlab_core::internal::api::{Change, Counted, UpdateQueues};
 use tokio::sync::oneshot;
 
 use super::Backend;

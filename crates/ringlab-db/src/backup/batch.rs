@@ -4,8 +4,8 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 
 use futures_util::future::join_all;
-use ringlab_core::store::api::{Object, Precondition, Quorum, Write};
-use ringlab_core::store::backup::at_line;
+use ringlab_core::internal::api::{Object, Precondition, Quorum, Write};
+use ringlab_core::internal::backup::at_line;
 
 use super::{retry_if, with_retries};
 use crate::api_error::{ApiError, ApiResult, Code};

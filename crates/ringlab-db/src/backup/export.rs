@@ -1,7 +1,7 @@
 //! Turns the pages of a scan into the lines of a backup.
 
-use ringlab_core::store::api::{Entry, Object, Scan};
-use ringlab_core::store::backup::{header, record, trailer};
+use ringlab_core::internal::api::{Entry, Object, Scan};
+use ringlab_core::internal::backup::{header, record, trailer};
 
 use super::with_retries;
 use crate::api_error::ApiResult;

@@ -3,9 +3,11 @@
 use std::mem;
 
 use ringlab_client::ImportResponse;
-use ringlab_core::store::api::Quorum;
-use ringlab_core::store::backup::{Admission, Limits, Line, Reader, RepeatedKeys, Stored, at_line};
-use ringlab_core::store::text::encode_key;
+use ringlab_core::internal::api::Quorum;
+use ringlab_core::internal::backup::{
+    Admission, Limits, Line, Reader, RepeatedKeys, Stored, at_line,
+};
+use ringlab_core::internal::text::encode_key;
 
 use super::batch::{BatchWriter, Destination, Fate, Pending};
 use crate::api_error::{ApiError, ApiResult};

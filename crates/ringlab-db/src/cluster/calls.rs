@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Weak};
 
-use ringlab_core::store::protocol::layout::{Lead, Stage};
+use ringlab_core::internal::protocol::{Lead, Stage};
 use ringlab_wire::{AdminRequest, Call, Contact, Discovery, PeerReport, Reply, Request, Response};
 
 use super::view::no_node;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use ringlab_core::internal::supervision::NodeReport;
 use ringlab_core::ring::{NodeId, RingError};
-use ringlab_core::store::supervision::NodeReport;
 use ringlab_wire::AdminRequest;
 
 use super::status::problem;

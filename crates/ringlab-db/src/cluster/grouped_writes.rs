@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::{join, join_all};
+use ringlab_core::internal::api::{Write, Written};
 use ringlab_core::store::Client;
-use ringlab_core::store::api::{Write, Written};
 use ringlab_core::store::model::version::Siblings;
 
 use super::Cluster;

@@ -1,9 +1,9 @@
 //! Presents the core's assessment of the cluster: as readiness, as figures and in words.
 
+use ringlab_core::internal::node::Health;
+use ringlab_core::internal::protocol::NodeState;
+use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::ring::TokenRange;
-use ringlab_core::store::health::Health;
-use ringlab_core::store::protocol::NodeState;
-use ringlab_core::store::storage::RangeSet;
 
 use super::view::share;
 use super::{Cluster, View};

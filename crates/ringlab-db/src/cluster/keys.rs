@@ -1,14 +1,15 @@
 //! Serves keys from the nodes, and explains the requests that fail.
 
 use futures_util::future::BoxFuture;
-use ringlab_core::ring::hash::Token;
-use ringlab_core::store::api::{
-    self, Deployment, Operation, Page, Quorum, Scan, Versions, Write, Written,
+use ringlab_core::internal::api;
+use ringlab_core::internal::api::{
+    Deployment, Operation, Page, Quorum, Scan, Versions, Write, Written,
 };
+use ringlab_core::internal::protocol::RequestKind;
+use ringlab_core::internal::supervision::{NodeReport, Problem};
+use ringlab_core::ring::hash::Token;
 use ringlab_core::store::model::settings::{Merge, Strictness};
-use ringlab_core::store::protocol::RequestKind;
-use ringlab_core::store::supervision::{Fitness, NodeReport, Problem};
-use ringlab_core::store::{Client, Outcome, Refusal};
+use ringlab_core::store::{Client, Fitness, Outcome, Refusal};
 
 use super::Cluster;
 use super::status::problem;

@@ -1,7 +1,7 @@
 //! The limits on the work that this process gives its nodes.
 
-use ringlab_core::store::api::REQUESTS_MAX;
-use ringlab_core::store::coordinator::REQUESTS_IN_FLIGHT_MAX;
+use ringlab_core::internal::api::REQUESTS_MAX;
+use ringlab_core::internal::node::REQUESTS_IN_FLIGHT_MAX;
 
 use super::Cluster;
 use crate::backend::{Limit, Refusals, Usage};

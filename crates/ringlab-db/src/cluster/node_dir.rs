@@ -3,12 +3,13 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use ringlab_core::internal::node::Identity;
+use ringlab_core::internal::storage::LsmSettings;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::ClusterId;
-use ringlab_core::store::node::{Identity, NodeResources, StartError, StartOptions};
+use ringlab_core::store::node::{NodeResources, StartError, StartOptions};
 use ringlab_core::store::protocol::layout::Layout;
-use ringlab_core::store::storage::LsmSettings;
 use ringlab_disk::directory::Directory;
 
 use super::checksum::{self, Stored};

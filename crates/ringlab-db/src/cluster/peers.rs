@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
+use ringlab_core::internal::supervision::NodeReport;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::supervision::NodeReport;
 use ringlab_wire::{Contact, Request};
 use tokio::time::timeout;
 

@@ -4,9 +4,9 @@
 use std::slice;
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::RequestKind;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::RequestKind;
 use ringlab_core::store::{Client, Request};
 use tokio::time::Instant;
 

@@ -3,9 +3,10 @@
 mod ordered;
 
 use futures_util::future::join_all;
+use ringlab_core::internal::api;
+use ringlab_core::internal::api::{Page, Presentation, Scan, ScanPlan};
+use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::api::{self, Page, Presentation, Scan, ScanPlan};
-use ringlab_core::store::storage::RangeSet;
 use ringlab_wire::{Request, Response, Slice, SliceRequest};
 use tokio::sync::oneshot;
 use tokio::time::timeout;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
+use ringlab_core::internal::supervision::{JoinProgress, NodeReport, Problem, REJOIN_DELAY};
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::supervision::{JoinProgress, NodeReport, Problem, REJOIN_DELAY};
 use tokio::time::sleep;
 
 use super::enrolment::Enrolment;

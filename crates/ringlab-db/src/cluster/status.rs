@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use ringlab_client::{ChangeStatus, NodeCondition, NodeRelease, NodeStatus, RepairStatus, Status};
+use ringlab_core::internal::protocol::{Change, NodeState, Step};
+use ringlab_core::internal::supervision::{Counters, NodeReport, Problem};
 use ringlab_core::ring::{NodeId, NodeSpec};
-use ringlab_core::store::protocol::NodeState;
-use ringlab_core::store::protocol::layout::{Change, Step};
-use ringlab_core::store::supervision::{Counters, NodeReport, Problem};
 
 use super::node_dir::NodeDir;
 use super::view::{owners, share};

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{panic, thread};
 
+use ringlab_core::internal::supervision::{JoinProgress, NodeReport, Submission};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::Input;
-use ringlab_core::store::supervision::{JoinProgress, NodeReport, Submission};
 
 use super::admin::wait_until;
 use super::node_dir::{NodeDir, random};

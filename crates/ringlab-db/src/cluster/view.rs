@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 
+use ringlab_core::internal::node::{Health, held_ranges};
+use ringlab_core::internal::protocol::Placement;
+use ringlab_core::internal::storage::RangeSet;
+pub(super) use ringlab_core::internal::supervision::no_node;
+use ringlab_core::internal::supervision::{ClusterState, NodeReport};
 use ringlab_core::ring::{NodeId, TokenRange};
-use ringlab_core::store::health::Health;
 use ringlab_core::store::model::settings::Settings;
-use ringlab_core::store::node::held_ranges;
-use ringlab_core::store::protocol::layout::{Layout, Placement};
-use ringlab_core::store::storage::RangeSet;
-pub(super) use ringlab_core::store::supervision::no_node;
-use ringlab_core::store::supervision::{ClusterState, NodeReport};
+use ringlab_core::store::protocol::layout::Layout;
 
 /// The core's [`ClusterState`], with the settings and figures that only the server's reports have.
 pub(super) struct View(ClusterState);

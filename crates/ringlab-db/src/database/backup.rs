@@ -5,8 +5,8 @@
 use std::io::{self, ErrorKind, Read, Write};
 use std::sync::Arc;
 
-use ringlab_core::store::api::{Quorum, Scan};
-use ringlab_core::store::backup::Stored;
+use ringlab_core::internal::api::{Quorum, Scan};
+use ringlab_core::internal::backup::Stored;
 
 use super::lifecycle::Open;
 use super::{BackupError, Database, for_library};

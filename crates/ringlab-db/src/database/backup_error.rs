@@ -2,8 +2,8 @@
 
 use std::{error, fmt, io};
 
+use ringlab_core::internal::backup::Stored;
 use ringlab_core::kv;
-use ringlab_core::store::backup::Stored;
 
 use crate::api_error::ApiError;
 

@@ -12,7 +12,6 @@ type Entries = Vec<(PathBuf, Progress)>;
 static DATABASES: Mutex<Entries> = Mutex::new(Vec::new());
 
 /// The databases that had a directory at some moment, under any of its names.
-#[doc(hidden)]
 #[derive(Default)]
 pub struct Users(Vec<Progress>);
 

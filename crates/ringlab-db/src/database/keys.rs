@@ -3,11 +3,12 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
+use ringlab_core::internal::api::{Deployment, Listing, Operation, Quorum, Reply};
+use ringlab_core::internal::kv::{only_value, system_time};
 use ringlab_core::kv::{
     self, Bytes, IncrementOptions, ListOptions, Page, ReadOptions, TouchOptions, Versions,
     WriteOptions, Written,
 };
-use ringlab_core::store::api::{Deployment, Listing, Operation, Quorum, Reply};
 use ringlab_core::store::model::version::Siblings;
 
 use super::Database;
@@ -26,7 +27,7 @@ impl Database {
         let key = key.as_ref();
         self.state.pacing.before_get().await;
         if let Some((record, _)) = self.read_directly(key, Quorum::default()) {
-            return kv::only_value(&record);
+            return only_value(&record);
         }
         let operation = ReadOptions::new().into_operation(key)?;
         Versions::from(self.execute(operation).await?).value()
@@ -209,7 +210,7 @@ impl Database {
         let touch = options.into_touch(key.as_ref(), ttl)?;
         let renew = |open: Arc<Open>| async move { open.shared.touch(touch).await };
         let deadline = self.state.call(true, renew).await?;
-        Ok(deadline.and_then(kv::system_time))
+        Ok(deadline.and_then(system_time))
     }
 
     async fn execute(&self, operation: Operation) -> kv::Result<Reply> {

@@ -4,8 +4,9 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use ringlab_core::kv::{self, Versions};
-use ringlab_core::store::api::{Reply, Watch};
+use ringlab_core::internal::api::{Reply, Watch};
+use ringlab_core::kv;
+use ringlab_core::kv::Versions;
 use tokio::time::sleep;
 
 use super::lifecycle::{Open, State};

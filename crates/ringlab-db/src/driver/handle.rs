@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLockReadGuard};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use ringlab_core::store::supervision::NodeReport;
+use ringlab_core::internal::supervision::NodeReport;
 use ringlab_disk::directory::StrandedFiles;
 
 use super::reporter::Published;

@@ -4,11 +4,11 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, PoisonError};
 
 use crossbeam_utils::sync::{ShardedLock, ShardedLockWriteGuard};
+use ringlab_core::internal::node::DirectRead;
+use ringlab_core::internal::protocol::Stage;
 use ringlab_core::store::Request;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::node::DirectRead;
-use ringlab_core::store::protocol::layout::Stage;
 
 use super::Driver;
 use crate::clock;

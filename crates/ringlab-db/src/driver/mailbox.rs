@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::Command;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::protocol::Command;
 use ringlab_core::store::{AdminCommand, Input, PeerMessage, Request};
 
 use super::Node;

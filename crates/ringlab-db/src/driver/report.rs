@@ -5,7 +5,8 @@
 
 use std::time::{Duration, Instant};
 
-use ringlab_core::store::supervision::{Fitness, NodeReport};
+use ringlab_core::internal::supervision::NodeReport;
+use ringlab_core::store::Fitness;
 
 use super::sync_times::SyncTimes;
 

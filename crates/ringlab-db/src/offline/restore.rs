@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use ringlab_core::store::offline::later_files;
+use ringlab_core::internal::offline::later_files;
 
 use super::NO_NODE;
 use super::files::ReadOnlyFiles;
@@ -25,7 +25,6 @@ pub fn mark_restored(directory: &Path) -> Result<Vec<PathBuf>, Error> {
 }
 
 /// Like [`mark_restored`], with errors that advise the flags of the `ringlab` command.
-#[doc(hidden)]
 pub fn mark_restored_for_command(directory: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut nodes = StoppedNode::find(directory)?;
     nodes.retain(|node| !node.is_removed && node.path.is_dir());

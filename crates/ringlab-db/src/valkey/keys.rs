@@ -4,8 +4,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
+use ringlab_core::internal::api::{Increment, Page, Quorum, Scan, Touch, Versions, Write, Written};
 use ringlab_core::ring::hash::token;
-use ringlab_core::store::api::{Increment, Page, Quorum, Scan, Touch, Versions, Write, Written};
 use tokio::time::sleep;
 
 use super::Gateway;

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use ringlab_core::store::api::{Scan, SortedKeys};
+use ringlab_core::internal::api::{Scan, SortedKeys};
 
 use crate::api_error::ApiResult;
 use crate::backend::{Refusals, Usage};
@@ -198,7 +198,7 @@ fn random() -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use ringlab_core::store::api::Quorum;
+    use ringlab_core::internal::api::Quorum;
 
     use super::*;
 

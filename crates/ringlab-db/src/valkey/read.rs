@@ -6,7 +6,7 @@
 use std::sync::atomic::Ordering;
 
 use redis::{Cmd, Value, pipe};
-use ringlab_core::store::api::{Object, Versions};
+use ringlab_core::internal::api::{Object, Versions};
 use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
 
 use super::address_check::check_not_left_behind;

@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use futures_util::future::try_join_all;
 use redis::{Cmd, cmd};
+use ringlab_core::internal::api::{Content, Entry, Page, Scan};
 use ringlab_core::ring::hash::token;
-use ringlab_core::store::api::{Content, Entry, Page, Scan};
 
 use super::address_check::check_not_left_behind;
 use super::keys::CONTEXT;

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use futures_util::future::try_join_all;
 use redis::{Pipeline, pipe};
-use ringlab_core::store::api::{Content, Entry, Page, Scan, SortedKeys};
+use ringlab_core::internal::api::{Content, Entry, Page, Scan, SortedKeys};
 
 use super::endpoint::Address;
 use super::expiry::MISSING;

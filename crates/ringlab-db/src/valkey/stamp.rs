@@ -16,7 +16,7 @@
 //! The scripts read and write this format too, through `prelude.lua`.
 
 use bytes::Bytes;
-use ringlab_core::store::model::envelope;
+use ringlab_core::internal::envelope;
 use sha1::{Digest, Sha1};
 
 pub(super) const PREFIX: &[u8] = b"\xF5RL\x02";

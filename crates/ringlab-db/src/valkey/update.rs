@@ -4,7 +4,7 @@
 use std::sync::LazyLock;
 
 use redis::{FromRedisValue, Pipeline};
-use ringlab_core::store::api::{Counted, Increment, Touch};
+use ringlab_core::internal::api::{Counted, Increment, Touch};
 
 use super::expiry::{MISSING, deadline};
 use super::read::{Found, versions};

@@ -6,7 +6,7 @@
 use std::sync::LazyLock;
 
 use redis::{ErrorKind, Pipeline, RedisError, Value, pipe};
-use ringlab_core::store::api::{Object, Precondition, Write};
+use ringlab_core::internal::api::{Object, Precondition, Write};
 
 use super::expiry::{ExpiryCommand, deadline};
 use super::failure::Failure;

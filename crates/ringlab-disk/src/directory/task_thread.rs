@@ -5,7 +5,7 @@ use std::sync::Mutex;
 use std::sync::mpsc::{self, TryRecvError};
 use std::thread;
 
-use ringlab_core::store::storage::Task;
+use ringlab_core::internal::storage::Task;
 
 use super::{Directory, lock};
 

@@ -1,8 +1,8 @@
 //! Tests of `Directory`, alone and under the LSM engine.
 
+use ringlab_core::internal::conformance::{EngineFixture, TINY, conforms, key};
+use ringlab_core::internal::storage::{Lsm, LsmError, StorageEngine};
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::storage::conformance::{EngineFixture, TINY, conforms, key};
-use ringlab_core::store::storage::{Lsm, LsmError, StorageEngine};
 use tempfile::TempDir;
 
 use super::*;

@@ -5,8 +5,8 @@ mod murmur;
 
 use std::collections::BTreeSet;
 
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::NodeName;
-use ringlab_core::sorted::SortedMap;
 
 use super::Placement;
 use super::circle::Circle;

@@ -1,6 +1,6 @@
 //! Derives a sequence of hashes from a key's hash, for algorithms that probe more than once.
 
-use ringlab_core::ring::hash::mix;
+use ringlab_core::internal::ring::mix;
 
 use super::distinct::first_distinct;
 

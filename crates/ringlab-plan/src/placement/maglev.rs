@@ -3,7 +3,8 @@
 #[cfg(test)]
 mod tests;
 
-use ringlab_core::ring::hash::{mix, token};
+use ringlab_core::internal::ring::mix;
+use ringlab_core::ring::hash::token;
 
 use super::distinct::first_distinct;
 use super::draws::scale;

@@ -1,7 +1,8 @@
 //! Multi-probe consistent hashing, which replaces virtual nodes with several probes per key.
 
+use ringlab_core::internal::ring::virtual_token_of;
 use ringlab_core::ring::NODE_POINTS_MAX;
-use ringlab_core::ring::hash::{token, virtual_token_of};
+use ringlab_core::ring::hash::token;
 
 use super::circle::Circle;
 use super::draws::draw;

@@ -2,7 +2,8 @@
 
 use std::cmp::Ordering;
 
-use ringlab_core::ring::hash::{mix, token};
+use ringlab_core::internal::ring::mix;
+use ringlab_core::ring::hash::token;
 
 use super::error::PlacementError;
 use super::nodes::WeightedNode;

@@ -4,7 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use proptest::prelude::*;
-use ringlab_core::property::{holds, is_broken};
+use ringlab_core::internal::property::{holds, is_broken};
 
 mod non_ascii;
 mod systems;

@@ -5,7 +5,7 @@ mod recorded;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ringlab_core::keyspace::spread;
+use ringlab_core::internal::ring::spread;
 use ringlab_core::ring::NODES_MAX;
 use ringlab_core::ring::hash::token;
 

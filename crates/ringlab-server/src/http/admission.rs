@@ -5,7 +5,7 @@ use std::time::Instant;
 use axum::extract::Request;
 use axum::http::{HeaderValue, Method, header};
 use axum::response::{IntoResponse, Response};
-use ringlab_core::store::api::Conditions;
+use ringlab_core::internal::api::Conditions;
 
 use super::{App, conditions, keys};
 use crate::access::Permission;

@@ -7,7 +7,7 @@ use axum::http::request::Parts;
 use bytes::Bytes;
 use futures_util::{FutureExt, StreamExt};
 use ringlab_core::ring::hash::{Token, token};
-use ringlab_db::backend::{KeyLimit, Limit, Permit, Usage, share_of};
+use ringlab_db::internal::backend::{KeyLimit, Limit, Permit, Usage, share_of};
 use tokio::time::{Instant, timeout_at};
 
 use super::limits::take_if;

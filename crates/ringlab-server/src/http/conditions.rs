@@ -6,7 +6,7 @@ use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use ringlab_core::store::api::{Conditions, Evaluation};
+use ringlab_core::internal::api::{Conditions, Evaluation};
 
 use super::{UNKNOWN_ROUTE, classic, keys};
 use crate::http_error::{Code, ErrorBody};

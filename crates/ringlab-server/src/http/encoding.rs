@@ -1,9 +1,9 @@
 //! The text forms of keys and values, which are arbitrary bytes, and of results.
 
 use ringlab_client::{OperationResult, Sibling};
-use ringlab_core::store::api::{Object, Reply};
-use ringlab_core::store::text::encode_value;
-pub(super) use ringlab_core::store::text::{decode_key, decode_value, encode_key, unescape};
+use ringlab_core::internal::api::{Object, Reply};
+use ringlab_core::internal::text::encode_value;
+pub(super) use ringlab_core::internal::text::{decode_key, decode_value, encode_key, unescape};
 use serde::{Deserialize, Serialize};
 
 use crate::http_error::{ApiError, ApiResult};

@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::{Request, State};
 use ringlab_client::{Count, IncrementRequest};
-use ringlab_core::store::api::Increment;
+use ringlab_core::internal::api::Increment;
 use utoipa_axum::routes;
 
 use super::encoding::{from_json, unescape};

@@ -9,10 +9,10 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri, he
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use ringlab_client::Sibling;
-use ringlab_core::store::api::{Arguments, Object, Operation, Reply, TTL_SECONDS};
-use ringlab_core::store::model::envelope::DEFAULT_TYPE;
+use ringlab_core::internal::api::{Arguments, Object, Operation, Reply, TTL_SECONDS};
+use ringlab_core::internal::envelope::DEFAULT_TYPE;
+use ringlab_core::internal::protocol::RequestKind;
 use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
-use ringlab_core::store::protocol::RequestKind;
 use serde::Serialize;
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;

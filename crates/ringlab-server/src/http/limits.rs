@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use ringlab_core::internal::api::REQUESTS_MAX;
 use ringlab_core::ring::hash::token;
-use ringlab_core::store::api::REQUESTS_MAX;
-use ringlab_db::backend::{
+use ringlab_db::internal::backend::{
     Backend, KeyLimit, Limit, Permit, Scheduler, Shard, Usage, WHOLE_STORE, share_of,
 };
 

@@ -7,7 +7,7 @@ use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::Response;
 use ringlab_client::ListedValues;
-use ringlab_core::store::api::{Bounds, Entry, Listing, ListingArguments};
+use ringlab_core::internal::api::{Bounds, Entry, Listing, ListingArguments};
 use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;

@@ -15,10 +15,10 @@ use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 use ringlab_client::{Health, NodeCondition, NodeStatus, OperationKind, Traffic};
-use ringlab_core::store::supervision::Counters;
-use ringlab_db::backend::Usage;
-use ringlab_db::cluster::Cluster;
-use ringlab_db::store::Store;
+use ringlab_core::internal::supervision::Counters;
+use ringlab_db::internal::backend::Usage;
+use ringlab_db::internal::cluster::Cluster;
+use ringlab_db::internal::store::Store;
 use utoipa_axum::routes;
 
 use super::{AppState, Routes, keys};

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use axum::Json;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
-use ringlab_core::store::model::envelope::DEFAULT_TYPE;
+use ringlab_core::internal::envelope::DEFAULT_TYPE;
 use utoipa::openapi::path::Operation;
 use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityScheme};
 use utoipa::openapi::{self, Components, Content, Ref, RefOr, ResponseBuilder, Schema};

@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::Uri;
 use ringlab_client::{Overview, Placement, Sample, SampledKey};
-use ringlab_db::store::Store;
+use ringlab_db::internal::store::Store;
 use tokio::time::{Duration, timeout};
 use utoipa_axum::routes;
 

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use axum::http::Uri;
-use ringlab_core::store::api::Quorum;
+use ringlab_core::internal::api::Quorum;
 use utoipa::IntoParams;
 
 use super::encoding::unescape;

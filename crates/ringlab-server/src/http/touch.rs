@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::{Request, State};
 use ringlab_client::{TouchRequest, Touched};
-use ringlab_core::store::api::Touch;
+use ringlab_core::internal::api::Touch;
 use utoipa_axum::routes;
 
 use super::encoding::{from_json, unescape};

@@ -10,10 +10,10 @@ use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use ringlab_client::{KeyChange, KeyChanges, WatchRequest};
-use ringlab_core::store::api::batch::ResponseSize;
-use ringlab_core::store::api::{Reply, Versions, Watch};
-use ringlab_db::backend::Permit;
-use ringlab_db::watches::Subscription;
+use ringlab_core::internal::api::{Reply, Versions, Watch};
+use ringlab_core::internal::batch::ResponseSize;
+use ringlab_db::internal::backend::Permit;
+use ringlab_db::internal::watches::Subscription;
 use tokio::time::sleep;
 use utoipa_axum::routes;
 

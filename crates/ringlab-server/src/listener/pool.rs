@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use ringlab_db::backend::{Refusals, Usage, share_of};
+use ringlab_db::internal::backend::{Refusals, Usage, share_of};
 use tokio::sync::Notify;
 use tokio::time::sleep;
 

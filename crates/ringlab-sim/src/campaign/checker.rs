@@ -29,10 +29,11 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::world::cluster::Node;
+use ringlab_core::internal::protocol::Placement;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::protocol::layout::{Layout, Placement};
+use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::time::Instant;
 
 use crate::campaign::oracle::{KeyHistory, Oracle};

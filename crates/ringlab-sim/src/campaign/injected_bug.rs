@@ -7,10 +7,10 @@ mod messages;
 
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::Message;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Value;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::contents::Message;
 use ringlab_core::store::{Event, Outcome, Refusal, RequestId};
 
 use crate::campaign::checker::Check;

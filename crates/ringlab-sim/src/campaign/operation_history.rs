@@ -7,7 +7,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::campaign::workload::{OperationRecord, OperationStatus};
-use ringlab_core::sorted::SortedMap;
+use ringlab_core::internal::sorted::SortedMap;
 
 /// Maximum number of operations in a history, far more than a run produces.
 pub const OPERATIONS_MAX: usize = 10_000;

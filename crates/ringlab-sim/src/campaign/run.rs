@@ -20,12 +20,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::Stage;
 use ringlab_core::ring::hash::token;
 use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight};
+use ringlab_core::store::Event;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::Setting;
-use ringlab_core::store::protocol::Event;
-use ringlab_core::store::protocol::layout::Stage;
 use ringlab_core::time::Instant;
 
 use self::operator::Operator;

@@ -7,7 +7,8 @@ mod tests;
 
 use std::sync::Arc;
 
-use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder, Sorting};
+use ringlab_core::internal::keyspace::Sorting;
+use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
 use serde::{Deserialize, Serialize};
 
 pub use ringlab_keyfile::internal::BAD_ROWS_KEPT_MAX;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::protocol::Event;
+use ringlab_core::store::Event;
 use ringlab_core::time::Instant;
 
 use super::COORDINATOR;

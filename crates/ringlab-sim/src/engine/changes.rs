@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use ringlab_core::internal::model::QuorumConfig;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::model::quorum::QuorumConfig;
 use ringlab_core::store::protocol::layout::MembershipChange;
 
 use super::membership::{self, Plan};

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use ringlab_core::internal::node::Health;
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::ring::{NodeId, Ring, TokenRange};
-use ringlab_core::store::health::Health;
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::version::Siblings;
 

@@ -9,9 +9,9 @@ mod observed;
 
 use std::sync::Arc;
 
+use ringlab_core::internal::protocol::Placement;
 use ringlab_core::ring::hash::token;
 use ringlab_core::ring::{NodeId, Replication, Ring};
-use ringlab_core::store::protocol::layout::Placement;
 
 pub(crate) use self::effects::Before;
 pub(crate) use self::flows::modulo_owners;

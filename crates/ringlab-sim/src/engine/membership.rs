@@ -1,8 +1,8 @@
 //! Validates membership and quorum commands and plans the resulting layout change, including the
 //! ids, names and zones of new nodes. Planning has no side effects.
 
+use ringlab_core::internal::sorted::{SortedMap, SortedSet};
 use ringlab_core::ring::{NodeId, NodeName, NodeSpec, RingError, Weight, Zone};
-use ringlab_core::sorted::{SortedMap, SortedSet};
 use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::protocol::layout::MembershipChange;
 

@@ -1,7 +1,8 @@
 //! Counts the keys that `hash mod n` placement would have moved. The figure is only for comparison,
 //! so it is computed incrementally and never delays a change.
 
-use ringlab_core::keyspace::{Load, moved_by_modulo};
+use ringlab_core::internal::keyspace::moved_by_modulo;
+use ringlab_core::keyspace::Load;
 use ringlab_core::ring::Ring;
 use ringlab_core::ring::hash::Token;
 

@@ -1,8 +1,8 @@
 //! What has happened since the last snapshot, and is reported only once.
 
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedMap;
 
 use crate::engine::protocol::{Flight, Refusal};
 

@@ -3,11 +3,12 @@
 
 use std::cmp::Reverse;
 
+use ringlab_core::internal::sorted;
+use ringlab_core::internal::sorted::SortedSet;
 use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::ring::movement::Move;
 use ringlab_core::ring::{NodeId, Ring, TokenRange};
-use ringlab_core::sorted::{self, SortedSet};
 
 use crate::engine::protocol::{ARCS_MAX, Owners, RingPicture};
 

@@ -1,10 +1,10 @@
 //! Tracks the keys, requests, bytes and ring share for which each node is the primary.
 
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::keyspace::{Census, Imbalance, Load};
 use ringlab_core::ring::hash::Token;
 use ringlab_core::ring::movement::Move;
 use ringlab_core::ring::{NodeId, Ring, TokenRange};
-use ringlab_core::sorted::SortedMap;
 
 use super::contents::Contents;
 use super::inspect::hottest_keys;

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use ringlab_core::internal::sorted::SortedSet;
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedSet;
-use ringlab_core::store::protocol::Event;
+use ringlab_core::store::Event;
 use ringlab_core::time::Instant;
 
 use super::COORDINATOR;

@@ -30,10 +30,10 @@ pub use self::snapshot::{
 };
 pub use self::trace::{Answer, Step, StepKind, Trace};
 pub use super::COORDINATOR;
-pub use ringlab_core::store::model::health::Health;
-pub use ringlab_core::store::model::quorum::Fallback;
-pub use ringlab_core::store::model::settings::{Setting, SettingError, Unit};
-pub use ringlab_core::store::protocol::{NodeState, Phase, Refusal as NotTried};
+pub use ringlab_core::internal::model::{Fallback, Health, Unit};
+pub use ringlab_core::internal::protocol::{NodeState, Phase};
+pub use ringlab_core::store::Refusal as NotTried;
+pub use ringlab_core::store::model::settings::{Setting, SettingError};
 
 pub use crate::spec::{
     ClusterSpec, DatasetSpec, KeySource, NODES_MAX, Settings, Shape, SpecError, WRITES_MAX,

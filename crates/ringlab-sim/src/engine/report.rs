@@ -1,11 +1,12 @@
 //! Computes the cost of a membership change and the ideal cost under perfect balance.
 
+use ringlab_core::internal::model::QuorumConfig;
+use ringlab_core::internal::sorted;
+use ringlab_core::internal::sorted::SortedMap;
+use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::movement::{Movement, Transfer, exchanges};
 use ringlab_core::ring::{NodeId, Ring, TokenRange};
-use ringlab_core::sorted::{self, SortedMap};
-use ringlab_core::store::model::quorum::QuorumConfig;
-use ringlab_core::store::storage::RangeSet;
 use ringlab_core::time::Instant;
 
 use super::contents::Contents;

@@ -1,7 +1,7 @@
 //! Numbers the users' requests, and follows each until it is answered.
 
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::hash::Token;
-use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::model::pair::{Key, Value};
 
 use super::{COORDINATOR, trace};

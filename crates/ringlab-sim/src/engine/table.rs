@@ -1,7 +1,7 @@
 //! Builds the node table of a snapshot.
 
+use ringlab_core::internal::sorted;
 use ringlab_core::ring::NodeSpec;
-use ringlab_core::sorted;
 
 use super::Engine;
 use crate::engine::protocol::{Condition, NodeRow, NodeState, NodeTable};

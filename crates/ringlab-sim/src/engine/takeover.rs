@@ -6,9 +6,10 @@
 
 use std::sync::Arc;
 
+use ringlab_core::internal::protocol::Placement;
+use ringlab_core::internal::sorted;
 use ringlab_core::ring::{NodeId, NodeSpec};
-use ringlab_core::sorted;
-use ringlab_core::store::protocol::layout::{MembershipChange, Placement};
+use ringlab_core::store::protocol::layout::MembershipChange;
 
 use super::active_change::Takeover;
 use super::rings::Rings;

@@ -3,12 +3,12 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+use ringlab_core::internal::model::ContextError;
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::keyspace::{KeyspaceBuilder, Load};
 use ringlab_core::ring::hash::{Token, token};
 use ringlab_core::ring::{NodeSpec, Ring, RingError, Weight};
-use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::model::version::ContextError;
 
 use super::picture::Bins;
 use super::*;

@@ -1,6 +1,7 @@
 //! Builds a request trace from node events.
 
-use ringlab_core::store::protocol::{Event, Outcome, RequestKind};
+use ringlab_core::internal::protocol::RequestKind;
+use ringlab_core::store::{Event, Outcome};
 use ringlab_core::time::Instant;
 
 use crate::engine::protocol::{Answer, Request, Step, StepKind, Trace};

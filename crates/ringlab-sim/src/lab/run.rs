@@ -21,11 +21,10 @@ mod users;
 use std::rc::Rc;
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::{Message, Probe, Record};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::Setting;
-use ringlab_core::store::protocol::Record;
-use ringlab_core::store::protocol::contents::{Message, Probe};
 use ringlab_core::store::{Event, Outcome, RequestId};
 use ringlab_core::time::Instant;
 

@@ -7,8 +7,8 @@ mod faults;
 
 use std::sync::Arc;
 
+use ringlab_core::internal::model::Health;
 use ringlab_core::keyspace::KeyspaceBuilder;
-use ringlab_core::store::model::health::Health;
 use ringlab_core::time::Instant;
 
 pub use self::faults::FaultKind;

@@ -9,9 +9,9 @@ mod sample;
 
 use std::rc::Rc;
 
+use ringlab_core::internal::sorted;
 use ringlab_core::ring::movement::primary_moves;
 use ringlab_core::ring::{NodeId, Ring, TokenRange};
-use ringlab_core::sorted;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
 

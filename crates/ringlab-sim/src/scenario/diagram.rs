@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::protocol::{Event, RequestId};
+use ringlab_core::store::{Event, RequestId};
 use ringlab_core::time::Instant;
 
 use crate::world::cluster::Observed;

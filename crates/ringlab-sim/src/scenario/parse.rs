@@ -3,9 +3,9 @@
 use std::str::FromStr;
 use std::time::Duration;
 
+use ringlab_core::internal::sorted::SortedSet;
 use ringlab_core::keyspace::KEY_BYTES_MAX;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedSet;
 use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
 use ringlab_core::store::model::settings::{Setting, SettingError};
 

@@ -3,8 +3,8 @@
 //! Users' scenario files hold this text as expected output, so it keeps its released wording while
 //! the errors' own messages may change.
 
+use ringlab_core::internal::protocol::ChangeError;
 use ringlab_core::store::Refusal;
-use ringlab_core::store::protocol::layout::ChangeError;
 
 pub(super) fn describe_request(refusal: Refusal) -> String {
     match refusal {

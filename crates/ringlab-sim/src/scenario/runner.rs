@@ -4,14 +4,14 @@
 
 use std::time::Duration;
 
+use ringlab_core::internal::model::{Fallback, Health};
+use ringlab_core::internal::protocol::Command;
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::{NodeId, NodeSpec, Weight};
-use ringlab_core::sorted::SortedMap;
-use ringlab_core::store::model::health::Health;
 use ringlab_core::store::model::pair::{Key, Value};
-use ringlab_core::store::model::quorum::Fallback;
 use ringlab_core::store::model::version::{Siblings, VersionVector};
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::protocol::{Command, Event, Outcome, RequestId};
+use ringlab_core::store::{Event, Outcome, RequestId};
 
 use super::{Action, Setup, User, refusals};
 use crate::world::cluster::{Cluster, Node, Observed};

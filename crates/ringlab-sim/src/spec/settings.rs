@@ -1,9 +1,10 @@
 //! The settings in a cluster spec: the virtual node count and overrides of [`BASE_SETTINGS`].
 
+use ringlab_core::internal::model::QuorumConfig;
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::{Replication, Spread};
-use ringlab_core::sorted::SortedMap;
-use ringlab_core::store::model::quorum::QuorumConfig;
-use ringlab_core::store::model::settings::{self, Setting, SettingError};
+use ringlab_core::store::model::settings;
+use ringlab_core::store::model::settings::{Setting, SettingError};
 use serde::{Deserialize, Serialize};
 
 use super::{SpecError, VIRTUAL_NODES, VIRTUAL_NODES_MAX, check_range};

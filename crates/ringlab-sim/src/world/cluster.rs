@@ -32,15 +32,14 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::{AppendId, TimerId};
+use ringlab_core::internal::sorted::SortedMap;
+use ringlab_core::internal::storage::LsmSettings;
 use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::{NodeId, Ring};
-use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::AppendId;
-use ringlab_core::store::protocol::contents::TimerId;
-use ringlab_core::store::storage::LsmSettings;
 use ringlab_core::store::{Effect, Event, Input, Outcome, PeerMessage, RequestId, Timer};
 use ringlab_core::time::Instant;
 

@@ -4,9 +4,9 @@ mod simulated;
 
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::Record;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::Record;
 
 pub use simulated::{DiskFaultCounts, DiskFaults, MILLION, SimulatedDisk};
 pub(crate) use simulated::{IDENTITY_FILE, LogLoss, ReadOutage};

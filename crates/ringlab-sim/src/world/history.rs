@@ -78,7 +78,7 @@ mod tests {
     #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
-    use ringlab_core::store::protocol::RequestId;
+    use ringlab_core::store::RequestId;
 
     use super::*;
 

@@ -5,8 +5,9 @@ mod fault;
 
 use std::time::Duration;
 
-use ringlab_core::sorted::SortedMap;
-use ringlab_core::time::{Instant, micros};
+use ringlab_core::internal::sorted::SortedMap;
+use ringlab_core::internal::time::micros;
+use ringlab_core::time::Instant;
 
 use crate::world::random::SimRng;
 

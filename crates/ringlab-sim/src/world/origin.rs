@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use ringlab_core::internal::storage::LsmSettings;
 use ringlab_core::keyspace::KeyspaceBuilder;
 use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
 use ringlab_core::store::model::settings::Settings;
-use ringlab_core::store::storage::LsmSettings;
 use ringlab_core::time::Instant;
 
 use crate::world::cluster::{Cluster, InitialState, WorldOptions};

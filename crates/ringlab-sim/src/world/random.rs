@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use rand_chacha::ChaCha8Rng;
 use rand_core::{RngCore, SeedableRng};
-use ringlab_core::store::protocol::Random;
-use ringlab_core::time::micros;
+use ringlab_core::internal::time::micros;
+use ringlab_core::store::Random;
 
 /// A deterministic random number generator (ChaCha8).
 #[derive(Clone, Debug)]

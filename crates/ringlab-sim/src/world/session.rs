@@ -32,11 +32,10 @@ mod retries;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::{Options, RequestKind};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::{
-    Options, Outcome, Random, Refusal, Request, RequestId, RequestKind,
-};
+use ringlab_core::store::{Outcome, Random, Refusal, Request, RequestId};
 
 use self::contexts::ContextCache;
 pub use self::retries::Retries;

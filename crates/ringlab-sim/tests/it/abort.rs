@@ -6,9 +6,10 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::cell::Cell;
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::{ChangeError, NodeState};
 use ringlab_core::ring::{NodeId, RingError, Weight};
-use ringlab_core::store::protocol::layout::{ChangeError, Layout, MembershipChange};
-use ringlab_core::store::protocol::{Event, NodeState};
+use ringlab_core::store::Event;
+use ringlab_core::store::protocol::layout::{Layout, MembershipChange};
 
 use crate::harness::{
     Bug, Check, RARE_LOSS, Setup, TestCluster, assert_caught, for_each_seed, replayed_seed,

@@ -6,11 +6,12 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::cell::RefCell;
 use std::time::Duration;
 
+use ringlab_core::internal::merkle::FAN_OUT;
+use ringlab_core::internal::protocol::{ExchangeEnd, ExchangeRefusal, ExchangeStats};
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::Event;
 use ringlab_core::store::model::settings::AntiEntropy;
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::protocol::merkle::FAN_OUT;
-use ringlab_core::store::protocol::{Event, ExchangeEnd, ExchangeRefusal, ExchangeStats};
 
 use crate::harness::{Bug, Invariant, Setup, TestCluster, assert_caught, for_each_seed};
 
@@ -171,7 +172,7 @@ fn converges_after_bucket_count_change() {
                 }
             }
             let refused = exchanges(&cluster).into_iter().any(|(end, _)| {
-                let buckets = ringlab_core::store::protocol::merkle::ScopeMismatch::Buckets;
+                let buckets = ringlab_core::internal::merkle::ScopeMismatch::Buckets;
                 end == ExchangeEnd::Refused(ExchangeRefusal::Trees(buckets))
             });
             assert!(refused, "mismatched trees should be refused");

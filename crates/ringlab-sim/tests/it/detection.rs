@@ -7,12 +7,12 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use ringlab_core::internal::model::Health;
+use ringlab_core::internal::protocol::{Stage, TimerId};
+use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::model::health::Health;
-use ringlab_core::store::protocol::Event;
-use ringlab_core::store::protocol::contents::TimerId;
-use ringlab_core::store::protocol::layout::{MembershipChange, Stage};
-use ringlab_core::store::storage::RangeSet;
+use ringlab_core::store::Event;
+use ringlab_core::store::protocol::layout::MembershipChange;
 
 use crate::harness::{Bug, InjectedBug, Invariant, Setup, TestCluster, for_each_seed};
 

@@ -5,14 +5,14 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::Change;
+use ringlab_core::internal::supervision::{SharedDisk, SpaceEstimate};
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::Request;
 use ringlab_core::store::model::pair::Value;
 use ringlab_core::store::model::settings::{AntiEntropy, Setting, Strictness};
-use ringlab_core::store::protocol::layout::{Change, MembershipChange};
-use ringlab_core::store::protocol::{Event, Outcome};
+use ringlab_core::store::protocol::layout::MembershipChange;
 use ringlab_core::store::storage::disk::Disk;
-use ringlab_core::store::supervision::{SharedDisk, SpaceEstimate};
+use ringlab_core::store::{Event, Outcome, Request};
 use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
 
 use crate::harness::{PRELOADED, RARE_LOSS, Setup, TestCluster, for_each_seed, key};

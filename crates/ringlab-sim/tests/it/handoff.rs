@@ -5,12 +5,12 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::NodeState;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::Request;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::{ReadRepair, Strictness};
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::protocol::{Answer, Event, NodeState, Outcome, Refusal};
+use ringlab_core::store::{Answer, Event, Outcome, Refusal, Request};
 
 use crate::harness::{Node, Setup, TestCluster, for_each_seed, key, value};
 

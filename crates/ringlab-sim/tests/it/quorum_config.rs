@@ -4,9 +4,9 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+use ringlab_core::internal::model::QuorumConfig;
 use ringlab_core::ring::{NodeId, Replication, Spread};
-use ringlab_core::store::model::quorum::QuorumConfig;
-use ringlab_core::store::protocol::Event;
+use ringlab_core::store::Event;
 use ringlab_core::store::protocol::layout::MembershipChange;
 
 use crate::harness::{Bug, Check, Setup, TestCluster, assert_caught, for_each_seed};

@@ -3,9 +3,10 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+use ringlab_core::internal::protocol::ChangeError;
 use ringlab_core::ring::{NodeId, RingError, Weight};
-use ringlab_core::store::protocol::Event;
-use ringlab_core::store::protocol::layout::{ChangeError, MembershipChange};
+use ringlab_core::store::Event;
+use ringlab_core::store::protocol::layout::MembershipChange;
 
 use crate::harness::{Setup, TestCluster, for_each_seed};
 

@@ -5,11 +5,11 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::NodeState;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::Request;
 use ringlab_core::store::model::settings::Strictness;
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::protocol::{Event, NodeState, Outcome};
+use ringlab_core::store::{Event, Outcome, Request};
 
 use crate::harness::{
     Bug, Check, FIRST_JOINER, Invariant, LOST, RARE_LOSS, Setup, TestCluster, assert_caught,

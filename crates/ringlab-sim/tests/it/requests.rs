@@ -4,8 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::Request;
-use ringlab_core::store::protocol::{Event, Outcome};
+use ringlab_core::store::{Event, Outcome, Request};
 
 use crate::harness::{Setup, TestCluster, for_each_seed, key, value};
 

@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::Outcome;
 use ringlab_core::store::model::settings::{AntiEntropy, Setting};
-use ringlab_core::store::protocol::Outcome;
 
 use crate::harness::{Bug, Check, Node, Setup, TestCluster, for_each_seed};
 

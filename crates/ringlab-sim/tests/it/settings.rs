@@ -5,10 +5,11 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::ChangeError;
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::Event;
 use ringlab_core::store::model::settings::Setting;
-use ringlab_core::store::protocol::Event;
-use ringlab_core::store::protocol::layout::{ChangeError, MembershipChange};
+use ringlab_core::store::protocol::layout::MembershipChange;
 
 use crate::harness::{Setup, TestCluster, for_each_seed};
 

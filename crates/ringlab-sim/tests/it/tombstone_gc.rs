@@ -6,10 +6,9 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::Request;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::{AntiEntropy, Strictness};
-use ringlab_core::store::protocol::{Event, Outcome};
+use ringlab_core::store::{Event, Outcome, Request};
 
 use crate::harness::{
     Bug, CLIENTS, InjectedBug, Node, PRELOADED, Setup, TestCluster, for_each_seed, key, value,

@@ -3,10 +3,10 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+use ringlab_core::internal::protocol::Options;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::Request;
 use ringlab_core::store::model::settings::{Merge, Setting};
-use ringlab_core::store::protocol::{Event, Options, Outcome, Refusal};
+use ringlab_core::store::{Event, Outcome, Refusal, Request};
 
 use crate::harness::{Invariant, Setup, TestCluster, assert_caught, for_each_seed, key, value};
 

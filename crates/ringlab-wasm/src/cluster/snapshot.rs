@@ -5,9 +5,10 @@
 
 use std::time::Duration;
 
+use ringlab_core::internal::model::Unit;
 use ringlab_core::keyspace;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::model::settings::{Setting, Unit};
+use ringlab_core::store::model::settings::Setting;
 use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::{
     self, Answer, ChangeReport, NodeRow, Refusal, StepKind, Trace, TransferProgress,

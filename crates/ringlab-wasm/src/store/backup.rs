@@ -1,7 +1,8 @@
 //! Exports and imports in short steps, between which the package can let other tasks run.
 
 use js_sys::Map;
-use ringlab_core::cluster::{self, ImportOptions};
+use ringlab_core::cluster::ImportOptions;
+use ringlab_core::internal::cluster;
 use ringlab_core::kv::ReadOptions;
 use wasm_bindgen::prelude::*;
 

@@ -3,8 +3,8 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use js_sys::{Object, Reflect};
+use ringlab_core::internal::api::Surface;
 use ringlab_core::kv;
-use ringlab_core::store::api::Surface;
 use wasm_bindgen::prelude::*;
 
 #[wasm_bindgen]

@@ -11,7 +11,7 @@
 
 use std::cell::RefCell;
 
-use ringlab_core::cluster::Record;
+use ringlab_core::internal::cluster::Record;
 use ringlab_core::kv::{Value, Versions, Written};
 
 use super::reply::unix_millis;

@@ -32,6 +32,7 @@ const CRATES: &[(&str, &[&str])] = &[
             "store",
             "kv",
             "cluster",
+            "internal",
         ],
     ),
     ("crates/ringlab-plan/src/", &["placement", "plan"]),
@@ -72,6 +73,7 @@ const CRATES: &[(&str, &[&str])] = &[
             "backup",
             "offline",
             "database",
+            "internal",
         ],
     ),
     (

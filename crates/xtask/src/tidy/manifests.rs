@@ -22,7 +22,7 @@ const INTERNAL: &[(&str, &[&str])] = &[
     ("workers", &["core", "plan", "sim"]),
     ("bench", &["ringlab", "disk", "sim"]),
     ("fuzz", &["core", "plan", "sim", "wire"]),
-    ("compat", &["ringlab", "disk"]),
+    ("compat", &["core", "disk"]),
     ("testkit", &[]),
     ("yew-app", &["ringlab"]),
     ("tools", &[]),

@@ -1,8 +1,8 @@
 //! Names the keys that a change moves or loses, as far as the result has room for them.
 
+use ringlab_core::internal::sorted;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::{Token, token};
-use ringlab_core::sorted;
 use ringlab_sim::engine::protocol::{HistoryEntry, KeyMove, Member};
 
 use super::{Change, Progress, Summary};

@@ -1,7 +1,7 @@
 //! Says what each node's disk holds for the followed key.
 
+use ringlab_core::internal::sorted;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted;
 use ringlab_sim::engine::protocol::{Health, NodeRow, NodeTable};
 use ringlab_sim::lab::protocol::{KeyWrite, ReplicaVersions};
 

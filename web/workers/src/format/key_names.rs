@@ -1,6 +1,6 @@
 //! Shortens the names of a few keys, so that they can still be told apart.
 
-use ringlab_core::sorted;
+use ringlab_core::internal::sorted;
 
 /// The most characters that a name keeps.
 const CHARACTERS_MAX: usize = 24;

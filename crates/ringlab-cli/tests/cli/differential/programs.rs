@@ -3,8 +3,8 @@
 use std::fmt;
 
 use fastrand::Rng;
-use ringlab_core::store::api::{Increment, KEY_BYTES_MAX, TTL_SECONDS};
-use ringlab_core::store::model::envelope::{DEFAULT_TYPE, MAGIC};
+use ringlab_core::internal::api::{Increment, KEY_BYTES_MAX, TTL_SECONDS};
+use ringlab_core::internal::envelope::{DEFAULT_TYPE, MAGIC};
 use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
 use ringlab_sim::lab::protocol::{Operation, OperationKind};
 

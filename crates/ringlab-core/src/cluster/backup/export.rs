@@ -6,7 +6,6 @@ use crate::store::api::Scan;
 use crate::store::backup;
 
 /// An export in progress, for a caller that must not block for long. It is not part of the stable API.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct Export {
     scan: Scan,
@@ -14,7 +13,6 @@ pub struct Export {
     keys: u64,
 }
 
-#[doc(hidden)]
 impl Export {
     /// Starts an export of the keys with `prefix`.
     pub fn new(prefix: &[u8], options: ReadOptions) -> Result<Self> {

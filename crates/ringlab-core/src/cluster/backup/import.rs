@@ -9,7 +9,6 @@ use crate::store::api::{ApiResult, Object, Quorum, Write};
 use crate::store::backup::{self, Admission, Limits, Record};
 
 /// An import in progress, for a caller that must not block for long. It is not part of the stable API.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct Import {
     draft: Cluster,
@@ -19,10 +18,9 @@ pub struct Import {
     imported: Imported,
 }
 
-#[doc(hidden)]
 impl Import {
     /// How much of a backup to push at a time. The reader copies what it is given.
-    pub const CHUNK_BYTES: usize = 16 << 10;
+    pub(crate) const CHUNK_BYTES: usize = 16 << 10;
 
     /// Starts an import into `cluster`. The new ETags depend on `seed`, which should be the whole backup
     /// unless the cluster has a random [seed](Cluster::reseed) of its own.

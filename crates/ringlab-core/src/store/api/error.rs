@@ -17,7 +17,7 @@ pub type ApiResult<T> = Result<T, ApiError>;
 pub struct ApiError {
     /// The kind of error.
     pub code: Code,
-    /// The part of the explanation that is the same on every [`Surface`]. Its wording may change.
+    /// The part of the explanation that is the same on every interface. Its wording may change.
     pub message: String,
     /// Whether the request may have taken effect, or still may. If false, it is safe to repeat.
     pub may_be_stored: bool,
@@ -102,6 +102,7 @@ impl Code {
     }
 }
 
+#[doc(hidden)]
 impl ApiError {
     /// Creates the error for invalid input.
     pub fn bad_request(message: impl ToString) -> Self {

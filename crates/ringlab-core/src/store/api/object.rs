@@ -113,7 +113,7 @@ impl Object {
 
     /// Returns whether the content type can be sent in a header.
     #[must_use]
-    pub fn has_printable_type(&self) -> bool {
+    pub(crate) fn has_printable_type(&self) -> bool {
         is_printable(&self.content_type)
     }
 

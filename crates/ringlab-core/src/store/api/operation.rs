@@ -225,7 +225,7 @@ pub(super) fn lifetime(ttl: Option<u64>) -> ApiResult<Option<Duration>> {
 /// # Errors
 ///
 /// Fails if the key is empty or exceeds [`KEY_BYTES_MAX`].
-pub fn check_key(key: &[u8]) -> ApiResult<()> {
+pub(crate) fn check_key(key: &[u8]) -> ApiResult<()> {
     match key.len() {
         0 => Err(ApiError::bad_request("the key is empty")),
         1..=KEY_BYTES_MAX => Ok(()),

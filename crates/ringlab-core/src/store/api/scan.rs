@@ -77,7 +77,7 @@ impl<'a> ScanPlan<'a> {
 
     /// Returns the cursor of a scan that starts at `token`.
     #[must_use]
-    pub fn cursor_at(token: Token) -> String {
+    pub(crate) fn cursor_at(token: Token) -> String {
         format!("{:016x}", token.0)
     }
 

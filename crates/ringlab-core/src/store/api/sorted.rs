@@ -31,7 +31,7 @@ impl SortedKeys {
     /// The most memory that one listing's keys take.
     pub const BYTES_MAX: usize = 16 << 20;
     /// The largest listing. It bounds the number of scans that reading all of it takes.
-    pub const MATCHED_BYTES_MAX: usize = 8 * Self::BYTES_MAX;
+    pub(crate) const MATCHED_BYTES_MAX: usize = 8 * Self::BYTES_MAX;
 
     /// Starts to collect the keys from the cursor of `scan` on.
     ///

@@ -33,7 +33,7 @@ impl Watch {
     /// Maximum number of keys in one request.
     pub const KEYS_MAX: usize = 1000;
     /// How long a request may wait. Most proxies give up after 60 seconds.
-    pub const WAIT_MILLIS: RangeInclusive<u32> = 0..=55_000;
+    pub(crate) const WAIT_MILLIS: RangeInclusive<u32> = 0..=55_000;
 
     /// Validates a client's input. `after` is an entity tag or `none`. Without it, any state is new.
     ///

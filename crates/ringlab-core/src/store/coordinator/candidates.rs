@@ -13,7 +13,7 @@ use crate::store::protocol::layout::Layout;
 use super::ClusterView;
 
 /// Number of fallback candidates considered beyond the maximum replica count.
-pub const FALLBACKS_MAX: usize = 8;
+pub(crate) const FALLBACKS_MAX: usize = 8;
 /// Maximum number of ranges scanned for fallbacks. It is generous because a node with a hundred
 /// times its neighbours' weight owns long runs of ranges.
 const FALLBACK_STEPS_MAX: usize = 1_024;

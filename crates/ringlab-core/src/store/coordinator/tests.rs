@@ -7,6 +7,7 @@ mod options;
 
 use std::sync::Arc;
 
+use super::candidates::FALLBACKS_MAX;
 use super::*;
 use crate::ring::{NodeSpec, REPLICAS_MAX, Ring, Weight};
 use crate::store::model::health::Health;

@@ -133,7 +133,9 @@ impl MembershipState {
 ///
 /// ```
 /// # use ringlab_core as ringlab;
-/// use ringlab::{HashRing, store::node::held_ranges, ring::NodeId};
+/// use ringlab::HashRing;
+/// use ringlab::internal::node::held_ranges;
+/// use ringlab::ring::NodeId;
 /// let ring = HashRing::builder().nodes(["amber", "birch"]).build()?;
 /// let held = held_ranges(ring.ring(), 1.into());
 /// assert_eq!(held[&NodeId(0)].complement(), held[&NodeId(1)]);

@@ -20,18 +20,18 @@ use crate::time::doubled;
 
 /// The maximum number of preloaded rows, and of written records, in a batch. Small batches let
 /// requests interleave with the transfer and make its progress visible.
-pub const BATCH_KEYS_MAX: u64 = 256;
+pub(crate) const BATCH_KEYS_MAX: u64 = 256;
 /// The maximum size of a batch in bytes, unless the keys of a single token exceed it.
-pub const BATCH_BYTES_MAX: u64 = 4 << 20;
+pub(crate) const BATCH_BYTES_MAX: u64 = 4 << 20;
 /// The maximum number of ranges in a batch.
-pub const BATCH_RANGES_MAX: usize = 4_096;
+pub(crate) const BATCH_RANGES_MAX: usize = 4_096;
 /// The maximum number of targets that a source streams to at once.
-pub const STREAMS_MAX: usize = 4;
+pub(crate) const STREAMS_MAX: usize = 4;
 /// How long a source waits for a batch to be acknowledged before resending it.
-pub const BATCH_TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const BATCH_TIMEOUT: Duration = Duration::from_secs(10);
 /// The number of resends before the change is reported as stuck. Resends then continue with
 /// backoff, so that a target that comes back can resume.
-pub const BATCH_RETRIES_MAX: u32 = 5;
+pub(crate) const BATCH_RETRIES_MAX: u32 = 5;
 /// Caps the resend backoff at 5 minutes and 20 seconds.
 const BATCH_DOUBLINGS_MAX: u32 = 5;
 

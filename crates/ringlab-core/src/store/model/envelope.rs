@@ -19,7 +19,7 @@ const RENEWAL_VERSION: u8 = 3;
 
 /// Returns the stored form of `bytes`, or `None` if the content type exceeds 255 bytes.
 #[must_use]
-pub fn encode<'a>(content_type: &str, bytes: &'a [u8]) -> Option<Cow<'a, [u8]>> {
+pub(crate) fn encode<'a>(content_type: &str, bytes: &'a [u8]) -> Option<Cow<'a, [u8]>> {
     // An export spells the default type out, which must not make the value larger on import.
     let content_type = match content_type {
         DEFAULT_TYPE => &[],
@@ -46,8 +46,8 @@ pub(crate) const fn or_default(content_type: &str) -> &str {
 }
 
 /// Marks a stored form as a renewal, as release 0.3.0 did. See [`Siblings::expire`](super::version::Siblings::expire).
-#[must_use]
-pub fn to_renewal(stored: &[u8]) -> Vec<u8> {
+#[cfg(test)]
+pub(crate) fn to_renewal(stored: &[u8]) -> Vec<u8> {
     match stored.strip_prefix(MAGIC) {
         Some([_, rest @ ..]) => [MAGIC, &[RENEWAL_VERSION], rest].concat(),
         _ => [MAGIC, &[RENEWAL_VERSION, 0], stored].concat(),

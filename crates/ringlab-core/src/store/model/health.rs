@@ -23,7 +23,7 @@ pub enum Health {
 ///
 /// ```
 /// # use ringlab_core as ringlab;
-/// use ringlab::store::model::health::{Health, Status};
+/// use ringlab::internal::model::{Health, Status};
 /// let suspect = Status::default().with_health(Health::Suspect);
 /// // Only a refutation by the node itself clears the suspicion.
 /// assert_eq!(suspect.join(Status::default()), suspect);

@@ -36,7 +36,7 @@ pub enum State {
 ///
 /// ```
 /// # use ringlab_core as ringlab;
-/// use ringlab::store::model::quorum::{Quorum, State};
+/// use ringlab::internal::model::{Quorum, State};
 /// use ringlab::ring::NodeId;
 /// let (a, b, c) = (NodeId(1), NodeId(2), NodeId(3));
 /// let mut quorum = Quorum::new(2, &[a, b, c]);
@@ -79,7 +79,7 @@ impl Quorum {
 
     /// Creates a quorum that must be reached in both lists, each given with its required votes.
     #[must_use]
-    pub fn joint(
+    pub(crate) fn joint(
         (required, list): (u32, &[NodeId]),
         (other_required, other): (u32, &[NodeId]),
     ) -> Self {
@@ -92,7 +92,7 @@ impl Quorum {
     ///
     /// Returns `false` and does nothing if `fallback` is already a voter, so that every counted
     /// vote comes from a different machine.
-    pub fn add_fallback(&mut self, node: NodeId, fallback: NodeId) -> bool {
+    pub(crate) fn add_fallback(&mut self, node: NodeId, fallback: NodeId) -> bool {
         let is_new = !self.has_voter(fallback);
         if is_new {
             self.voters.push(Voter {
@@ -120,7 +120,7 @@ impl Quorum {
     }
 
     /// Records a no for every node that has not voted, for when those nodes will not be asked.
-    pub fn reject_pending(&mut self) {
+    pub(crate) fn reject_pending(&mut self) {
         for voter in &mut self.voters {
             voter.vote.get_or_insert(false);
         }
@@ -138,7 +138,7 @@ impl Quorum {
 
     /// Returns the number of votes required; with two lists, the larger requirement.
     #[must_use]
-    pub fn needed(&self) -> u32 {
+    pub(crate) fn needed(&self) -> u32 {
         let [one, other] = self.needed;
         one.max(other)
     }
@@ -150,23 +150,23 @@ impl Quorum {
     }
 
     /// Returns the replicas of the first list.
-    pub fn first_list(&self) -> impl Iterator<Item = NodeId> {
+    pub(crate) fn first_list(&self) -> impl Iterator<Item = NodeId> {
         self.listed(0).map(|voter| voter.node)
     }
 
     /// Returns each voter once: the replicas in list order, then the fallbacks.
-    pub fn voters(&self) -> impl Iterator<Item = NodeId> + Clone {
+    pub(crate) fn voters(&self) -> impl Iterator<Item = NodeId> + Clone {
         self.voters.iter().map(|voter| voter.node)
     }
 
     /// Returns the replicas that voted yes, excluding fallbacks.
-    pub fn acked_replicas(&self) -> impl Iterator<Item = NodeId> {
+    pub(crate) fn acked_replicas(&self) -> impl Iterator<Item = NodeId> {
         let voted_yes = |voter: &&Voter| voter.vote == Some(true) && voter.replica == voter.node;
         self.voters.iter().filter(voted_yes).map(|voter| voter.node)
     }
 
     /// Returns the fallbacks that voted yes.
-    pub fn acked_fallbacks(&self) -> impl Iterator<Item = Fallback> {
+    pub(crate) fn acked_fallbacks(&self) -> impl Iterator<Item = Fallback> {
         let voted_yes = |voter: &&Voter| voter.vote == Some(true) && voter.replica != voter.node;
         let fallback = |voter: &Voter| Fallback {
             node: voter.node,
@@ -177,7 +177,7 @@ impl Quorum {
 
     /// Returns whether `node` is one of the replicas or fallbacks.
     #[must_use]
-    pub fn has_voter(&self, node: NodeId) -> bool {
+    pub(crate) fn has_voter(&self, node: NodeId) -> bool {
         self.voters.iter().any(|voter| voter.node == node)
     }
 
@@ -191,7 +191,7 @@ impl Quorum {
     }
 
     /// Returns the replicas that have no yes vote, either their own or a fallback's.
-    pub fn unacked_replicas(&self) -> impl Iterator<Item = NodeId> {
+    pub(crate) fn unacked_replicas(&self) -> impl Iterator<Item = NodeId> {
         let replicas = self
             .voters
             .iter()
@@ -202,13 +202,13 @@ impl Quorum {
 
     /// Returns whether a fallback has been added for `replica`.
     #[must_use]
-    pub fn has_fallback(&self, replica: NodeId) -> bool {
+    pub(crate) fn has_fallback(&self, replica: NodeId) -> bool {
         self.fallbacks().any(|voter| voter.replica == replica)
     }
 
     /// Returns a copy with the same voters and no votes.
     #[must_use]
-    pub fn without_votes(&self) -> Self {
+    pub(crate) fn without_votes(&self) -> Self {
         let mut quorum = self.clone();
         for voter in &mut quorum.voters {
             voter.vote = None;
@@ -217,14 +217,14 @@ impl Quorum {
     }
 
     /// Returns the voters that have not voted yet.
-    pub fn pending_voters(&self) -> impl Iterator<Item = NodeId> {
+    pub(crate) fn pending_voters(&self) -> impl Iterator<Item = NodeId> {
         let pending = self.voters.iter().filter(|voter| voter.vote.is_none());
         pending.map(|voter| voter.node)
     }
 
     /// Returns whether every voter has voted.
     #[must_use]
-    pub fn all_voted(&self) -> bool {
+    pub(crate) fn all_voted(&self) -> bool {
         self.voters.iter().all(|voter| voter.vote.is_some())
     }
 

@@ -5,45 +5,47 @@
 //! [`Setting`]: crate::store::model::settings::Setting
 //! [`Settings`]: crate::store::model::settings::Settings
 
-mod anti_entropy;
+pub(crate) mod anti_entropy;
 mod bytes;
-mod change;
+pub(crate) mod change;
 mod error;
 mod field;
 mod gossip;
 mod hints;
 mod setting;
 mod table;
-mod unit;
+pub(crate) mod unit;
 
 use std::time::Duration;
 
 use crate::ring::{Replication, Spread};
 use crate::store::model::quorum::QuorumConfig;
 
-pub use anti_entropy::{
-    AntiEntropy, AntiEntropySettingsError, BUCKETS, BUCKETS_MAX, BucketCount, EXCHANGE_INTERVAL,
-    EXCHANGE_INTERVAL_MAX, EXCHANGE_INTERVAL_MIN,
+pub use anti_entropy::AntiEntropy;
+pub(crate) use anti_entropy::{
+    BUCKETS, BUCKETS_MAX, BucketCount, EXCHANGE_INTERVAL, EXCHANGE_INTERVAL_MAX,
+    EXCHANGE_INTERVAL_MIN,
 };
-pub use bytes::DecodeError;
-pub use change::{Epoch, SettingsChange, VersionedSettings};
+pub(crate) use bytes::DecodeError;
+pub use change::SettingsChange;
+pub(crate) use change::{Epoch, VersionedSettings};
 pub use error::SettingError;
 pub use gossip::GossipSettings;
 pub use hints::HintSettings;
 pub use table::Setting;
-pub use unit::Unit;
+pub(crate) use unit::Unit;
 
 /// Default time after which a request fails as unreachable: many round trips, yet short for a
 /// waiting user.
-pub const REQUEST_DEADLINE: Duration = Duration::from_secs(1);
+pub(crate) const REQUEST_DEADLINE: Duration = Duration::from_secs(1);
 
 /// Default time that a coordinator waits for a replica before trying a fallback, with sloppy
 /// quorums. It spans several round trips so that a slow replica is not abandoned at once.
-pub const FALLBACK_TIMEOUT: Duration = Duration::from_millis(100);
+pub(crate) const FALLBACK_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Default minimum age of a tombstone before it is purged: one day, as in Garage. Cassandra's
 /// `gc_grace_seconds` is ten days, but Cassandra does not confirm with the other replicas.
-pub const TOMBSTONE_GRACE: Duration = Duration::from_secs(24 * 60 * 60);
+pub(crate) const TOMBSTONE_GRACE: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The settings of a cluster. All nodes have the same values, except while a change propagates.
 ///

@@ -16,21 +16,23 @@
 
 mod bytes;
 mod confirmation;
-mod context;
+pub(crate) mod context;
 mod expiry;
 mod fencing;
 mod renewal;
-mod vector;
+pub(crate) mod vector;
 
 use std::sync::Arc;
 
 use crate::store::model::pair::Value;
 
-pub use self::context::{ClusterId, ContextError};
-pub use self::fencing::FencingToken;
+pub use self::context::ClusterId;
+pub(crate) use self::context::ContextError;
+pub(crate) use self::fencing::FencingToken;
 pub(crate) use self::fencing::{Fencing, Seal};
 pub(crate) use self::vector::HINT_SINCE_MIN;
-pub use self::vector::{Actor, Dot, VersionVector};
+pub use self::vector::VersionVector;
+pub(crate) use self::vector::{Actor, Dot};
 
 /// An immutable version of a key, created by one write.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -52,7 +54,8 @@ pub struct Version {
 /// # use ringlab_core as ringlab;
 /// use ringlab::store::model::pair::Value;
 /// use ringlab::ring::NodeId;
-/// use ringlab::store::model::version::{Actor, Dot, Siblings, VersionVector};
+/// use ringlab::internal::model::{Actor, Dot};
+/// use ringlab::store::model::version::{Siblings, VersionVector};
 /// let dot = |node| Dot { actor: Actor { node: NodeId(node), since: 1 }, counter: 1 };
 /// let (one, other) = (Value::new(b"one")?, Value::new(b"other")?);
 ///

@@ -13,7 +13,7 @@ use crate::store::protocol::merkle::ScopeMismatch;
 use crate::store::protocol::{OutcomeSummary, RequestId, RequestKind};
 
 /// Maximum number of ranges listed in [`Event::RangesLost`]. Its totals always cover all ranges.
-pub const LOST_RANGES_REPORTED_MAX: usize = 256;
+pub(crate) const LOST_RANGES_REPORTED_MAX: usize = 256;
 
 /// An observable step taken by a node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -59,9 +59,9 @@
 //!
 //! [`Movement`]: crate::ring::movement::Movement
 
-mod change;
-mod placement;
-mod progress;
+pub(crate) mod change;
+pub(crate) mod placement;
+pub(crate) mod progress;
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -70,9 +70,10 @@ use crate::ring::{NodeId, Ring};
 use crate::sorted::SortedSet;
 use crate::store::model::quorum::QuorumConfig;
 
-pub use self::change::{Change, ChangeError, MembershipChange, PossibleDataLoss};
-pub use self::placement::Placement;
-pub use self::progress::{Lead, Stage, Step};
+pub use self::change::MembershipChange;
+pub(crate) use self::change::{Change, ChangeError, PossibleDataLoss};
+pub(crate) use self::placement::Placement;
+pub(crate) use self::progress::{Lead, Stage, Step};
 
 /// One node's view of the membership: the last settled placement and any change in progress.
 ///
@@ -81,7 +82,8 @@ pub use self::progress::{Lead, Stage, Step};
 /// use ringlab::HashRing;
 /// use ringlab::ring::NodeId;
 /// use ringlab::store::model::settings::Settings;
-/// use ringlab::store::protocol::layout::{Change, Layout, MembershipChange, Step};
+/// use ringlab::internal::protocol::{Change, Step};
+/// use ringlab::store::protocol::layout::{Layout, MembershipChange};
 ///
 /// let ring = HashRing::builder().nodes(["amber", "birch", "cedar"]).build()?.ring().clone();
 /// let mut layout = Layout::settled(1, ring.into(), Settings::DEFAULT.quorum_config());
@@ -145,7 +147,7 @@ impl Step {
 
     /// Returns whether `step` may directly follow this one.
     #[must_use]
-    pub fn leads_to(self, step: Self) -> bool {
+    pub(crate) fn leads_to(self, step: Self) -> bool {
         self.next() == Some(step) || (self, step) == (Self::Announced, Self::Withdrawn)
     }
 }

@@ -59,13 +59,15 @@ pub enum ScopeMismatch {
 ///
 /// ```
 /// # use ringlab_core as ringlab;
-/// use ringlab::store::protocol::merkle::{ScopeMismatch, Tree};
+/// use ringlab::internal::merkle::{ScopeMismatch, Tree};
 /// use ringlab::store::model::pair::{Key, Value};
 /// use ringlab::ring::TokenRange;
 /// use ringlab::ring::hash::Token;
-/// use ringlab::store::model::settings::BucketCount;
-/// use ringlab::store::storage::{RangeSet, Storage};
-/// use ringlab::store::model::version::{Dot, Siblings, VersionVector};
+/// use ringlab::internal::model::BucketCount;
+/// use ringlab::internal::storage::RangeSet;
+/// use ringlab::store::storage::Storage;
+/// use ringlab::internal::model::Dot;
+/// use ringlab::store::model::version::{Siblings, VersionVector};
 ///
 /// let everything = RangeSet::from(TokenRange::whole(Token(0)));
 /// let (many, few) = (BucketCount::new(64)?, BucketCount::new(32)?);
@@ -120,7 +122,7 @@ impl Tree {
     /// # Errors
     ///
     /// Returns any error from [`Storage::visit`].
-    pub fn try_build<C: StorageEngine>(
+    pub(crate) fn try_build<C: StorageEngine>(
         storage: &Storage<C>,
         version: u64,
         ranges: RangeSet,

@@ -10,7 +10,7 @@ use crate::store::protocol::RequestId;
 
 /// Number of recent writes remembered per coordinator. It equals the coordinator's limit on
 /// in-flight requests.
-pub const DEDUP_WINDOW: usize = 16_384;
+pub(crate) const DEDUP_WINDOW: usize = 16_384;
 
 /// The IDs of recent writes, by coordinator.
 #[derive(Clone, Debug, Default)]

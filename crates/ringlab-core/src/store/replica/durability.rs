@@ -20,15 +20,15 @@ use super::disk_health::DiskState;
 use super::group_commit::Replies;
 
 /// Bytes processed per slice of a flush or compaction. A backlog multiplies it.
-pub const WORK_BYTES: u64 = 64 << 10;
+pub(crate) const WORK_BYTES: u64 = 64 << 10;
 /// The delay between slices of background work when there is no backlog.
-pub const WORK_INTERVAL: Duration = Duration::from_millis(10);
+pub(crate) const WORK_INTERVAL: Duration = Duration::from_millis(10);
 /// The delay between the slices of a long task.
 pub(crate) const SLICE_INTERVAL: Duration = Duration::from_millis(1);
 /// The delay before retrying a sync on a full disk.
-pub const DISK_FULL_RETRY_INTERVAL: Duration = Duration::from_secs(1);
+pub(crate) const DISK_FULL_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// The delay before a resync request is retried.
-pub const RESYNC_RETRY_INTERVAL: Duration = Duration::from_secs(5);
+pub(crate) const RESYNC_RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 impl<D: Disk> Replica<D> {
     /// Applies new limits to the hints and the storage engine. They affect files created from now

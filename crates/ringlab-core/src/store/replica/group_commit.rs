@@ -11,7 +11,7 @@ use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{AppendId, Message, Record};
 
 /// Maximum number of replies waiting for a sync. At the limit, the replica declines writes.
-pub const APPENDS_WAITING_MAX: usize = 65_536;
+pub(crate) const APPENDS_WAITING_MAX: usize = 65_536;
 
 /// Messages and their receivers, oldest first.
 pub(super) type Replies = VecDeque<(NodeId, Message)>;

@@ -24,7 +24,7 @@ use crate::time::Instant;
 
 /// Maximum value bytes that a holder sends to one replica per round, and that a replica accepts
 /// from all holders in the same time. The last hint may exceed the limit.
-pub const HINT_BYTES_PER_ROUND_MAX: u64 = 4 << 20;
+pub(crate) const HINT_BYTES_PER_ROUND_MAX: u64 = 4 << 20;
 
 /// How many times per hint lifetime the journal is compacted to refresh the stored ages.
 const AGE_REFRESHES_PER_LIFETIME: u32 = 16;

@@ -28,7 +28,7 @@ pub(crate) use self::state::RecoveredState;
 
 /// The log size, excluding duplicate copies, that triggers compaction. If the snapshot is larger,
 /// its size is the threshold instead.
-pub const JOURNAL_BYTES_MAX: u64 = 1 << 20;
+pub(crate) const JOURNAL_BYTES_MAX: u64 = 1 << 20;
 
 /// The file name of the snapshot.
 const SNAPSHOT: &str = "node";

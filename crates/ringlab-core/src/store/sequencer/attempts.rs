@@ -142,6 +142,7 @@ impl Attempt {
     }
 }
 
+#[doc(hidden)]
 impl<T> Sequencer<T> {
     /// Like [`admit`](Self::admit), for the next round of `attempt`. Pass the admitted round to
     /// [`start`](Self::start).

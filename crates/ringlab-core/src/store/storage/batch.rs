@@ -35,7 +35,7 @@ impl Batch {
     /// # Errors
     ///
     /// Returns any error from [`Storage::visit`].
-    pub fn from_storage<C: StorageEngine>(
+    pub(crate) fn from_storage<C: StorageEngine>(
         version: u64,
         number: u64,
         ranges: RangeSet,
@@ -63,7 +63,7 @@ impl Batch {
 
     /// Returns the lowest token covered, or token 0 if the batch has no ranges.
     #[must_use]
-    pub fn first_token(&self) -> Token {
+    pub(crate) fn first_token(&self) -> Token {
         self.ranges.first().unwrap_or_default()
     }
 }

@@ -44,7 +44,7 @@ pub trait EngineFixture {
 ///
 /// ```
 /// # use ringlab_core as ringlab;
-/// use ringlab::store::storage::conformance::{LsmFixture, conforms};
+/// use ringlab::internal::conformance::{LsmFixture, conforms};
 /// use ringlab::store::storage::disk::MemoryDisk;
 ///
 /// conforms("lsm_conforms", 20, |_seed| LsmFixture::new(MemoryDisk::default(), |_| {}));
@@ -138,7 +138,7 @@ pub fn key(number: u8) -> Key {
 
 /// One operation in a test case. Keys are given by their number.
 #[derive(Clone, Debug)]
-pub enum EngineOp {
+pub(crate) enum EngineOp {
     /// Adds a version to a record.
     Write {
         /// The key to write.
@@ -173,7 +173,7 @@ fn inputs() -> impl Strategy<Value = (u64, Vec<EngineOp>)> {
 }
 
 /// Returns a strategy that generates random operations.
-pub fn any_op() -> impl Strategy<Value = EngineOp> {
+pub(crate) fn any_op() -> impl Strategy<Value = EngineOp> {
     let key = || 0..KEYS;
     let length = prop_oneof![3 => Just(0_u16), 3 => 1_u16..30, 1 => Just(150), 1 => Just(700)];
     let value = proptest::option::weighted(0.8, (any::<u8>(), length));

@@ -19,7 +19,7 @@ use std::rc::Rc;
 
 use super::Task;
 
-pub use memory::{MemoryDisk, read_within};
+pub use memory::MemoryDisk;
 
 /// Maximum length of a file name, in bytes.
 pub const NAME_BYTES_MAX: usize = 64;

@@ -79,17 +79,17 @@ use sstable::cursor::Cursor;
 use sstable::{BlockValue, Table};
 
 pub use background::Task;
-pub use error::{Corruption, LsmError, Part};
+pub use error::LsmError;
+pub(crate) use error::{Corruption, Part};
 pub(crate) use later_files::find_later_files;
 pub(crate) use manifest::find_signs_of_older_manifest;
 pub(crate) use offline::OfflineStore;
-pub use recovery::{Recovery, TornTail};
-pub(crate) use recovery::{Safeguards, is_engine_file};
+pub(crate) use recovery::{Recovery, Safeguards, is_engine_file};
 pub(crate) use scrub::ScrubCursor;
-pub use settings::{
-    BLOCK_BYTES, CACHE_BYTES, FILTER_ONE_IN, LOG_SEGMENT_BYTES, LsmSettings, MEMTABLE_BYTES,
-    MERGE_WIDTH, OutOfBounds,
-};
+pub(crate) use settings::OutOfBounds;
+pub use settings::{CACHE_BYTES, LsmSettings};
+#[cfg(test)]
+pub(crate) use settings::{FILTER_ONE_IN, LOG_SEGMENT_BYTES, MEMTABLE_BYTES};
 
 /// The format of the write-ahead log. Segments and tables are numbered independently, so checksums
 /// use even file numbers for segments and odd ones for tables.
@@ -109,7 +109,7 @@ const WAL_V1: log::LogFormat = log::LogFormat {
 const KIND_WRITE: u8 = 1;
 
 /// Number of tables at which writes stall until compaction catches up.
-pub const TABLES_MAX: usize = 64;
+pub(crate) const TABLES_MAX: usize = 64;
 /// Maximum size of a memtable's log, as a multiple of the memtable size limit. Overwriting the same
 /// keys grows the log without filling the memtable.
 const LOG_SIZE_FACTOR_MAX: u64 = 4;
@@ -128,7 +128,7 @@ const STALL_BUDGET: u64 = 1 << 20;
 /// # use ringlab_core as ringlab;
 /// use ringlab::store::storage::disk::MemoryDisk;
 /// use ringlab::store::model::pair::{Key, Value};
-/// use ringlab::store::storage::{StorageEngine, Lsm, LsmSettings};
+/// use ringlab::internal::storage::{Lsm, LsmSettings, StorageEngine};
 /// use ringlab::store::model::version::Siblings;
 ///
 /// let mut lsm = Lsm::open(MemoryDisk::default(), LsmSettings::DEFAULT)?;
@@ -225,7 +225,7 @@ impl<D: Disk> Lsm<D> {
 
     /// Returns whether [`work`](StorageEngine::work) has a pending flush or an unfinished compaction.
     #[must_use]
-    pub const fn has_pending_work(&self) -> bool {
+    pub(crate) const fn has_pending_work(&self) -> bool {
         let has_job = self.job.is_some() || self.task.is_some() || !self.paused_jobs.is_empty();
         let is_flush_due = self.frozen.is_some() || self.is_full();
         let has_cleanup = !self.garbage.is_empty() || !self.leftovers.is_empty();
@@ -250,13 +250,13 @@ impl<D: Disk> Lsm<D> {
     /// Returns whether the engine rejects writes because an error left the disk in an unknown
     /// state.
     #[must_use]
-    pub const fn is_stopped(&self) -> bool {
+    pub(crate) const fn is_stopped(&self) -> bool {
         self.stopped
     }
 
     /// Returns the number of live tables, which bounds the tables searched by a read.
-    #[must_use]
-    pub const fn tables(&self) -> usize {
+    #[cfg(test)]
+    pub(crate) const fn tables(&self) -> usize {
         self.tables.len()
     }
 

@@ -34,7 +34,7 @@ impl MemoryEngine {
     }
 
     /// Returns the records in `range`, in ascending token order.
-    pub fn iter_in(&self, range: TokenRange) -> impl Iterator<Item = (&Key, &Siblings)> {
+    pub(crate) fn iter_in(&self, range: TokenRange) -> impl Iterator<Item = (&Key, &Siblings)> {
         spans(range).flat_map(|(first, last)| self.records.range(keys_of(first, last)))
     }
 }

@@ -13,7 +13,7 @@ use crate::sorted;
 /// # use ringlab_core as ringlab;
 /// use ringlab::ring::hash::Token;
 /// use ringlab::ring::TokenRange;
-/// use ringlab::store::storage::RangeSet;
+/// use ringlab::internal::storage::RangeSet;
 /// let range = |after, to| TokenRange { after: Token(after), to: Token(to) };
 /// let set = RangeSet::from_iter([range(10, 20), range(u64::MAX - 5, 3), range(20, 30)]);
 /// assert!(set.contains(Token(0)) && set.contains(Token(30)) && !set.contains(Token(10)));
@@ -140,7 +140,7 @@ impl RangeSet {
 
     /// Returns the tokens that are in at least `times` of the `sets`.
     #[must_use]
-    pub fn in_at_least(times: u32, sets: impl IntoIterator<Item = Self>) -> Self {
+    pub(crate) fn in_at_least(times: u32, sets: impl IntoIterator<Item = Self>) -> Self {
         // `at_least[count]` has the tokens that are in at least `count` of the sets so far.
         let mut at_least = vec![Self::default(); times as usize + 1];
         at_least[0] = Self::default().complement();

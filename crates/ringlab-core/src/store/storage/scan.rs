@@ -25,7 +25,8 @@ impl<C: StorageEngine> Storage<C> {
     /// ```
     /// # use ringlab_core as ringlab;
     /// use ringlab::store::model::{pair::{Key, Value}, version::Siblings};
-    /// use ringlab::store::storage::{RangeSet, Storage};
+    /// use ringlab::internal::storage::RangeSet;
+    /// use ringlab::store::storage::Storage;
     ///
     /// let mut storage = Storage::default();
     /// for byte in 0..100 {

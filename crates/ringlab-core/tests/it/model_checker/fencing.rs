@@ -9,8 +9,9 @@ mod system;
 
 use std::time::Duration;
 
+use ringlab_core::internal::node::Attempt;
 use ringlab_core::store::model::pair::{Key, Value};
-use ringlab_core::store::{Attempt, Outcome, Request, Sequencer};
+use ringlab_core::store::{Outcome, Request, Sequencer};
 use stateright::{Checker, HasDiscoveries, Model, Property};
 
 use self::Call::{Delete, Expire, Get, LoseEpoch, Put, PutToOne, Restart, Touch, Wait, Watch};

@@ -1,6 +1,7 @@
 //! The predicates that the model checker evaluates in each reachable state.
 
-use ringlab_core::store::model::version::{Dot, Siblings};
+use ringlab_core::internal::model::Dot;
+use ringlab_core::store::model::version::Siblings;
 
 use super::state::{Read, System, Write};
 

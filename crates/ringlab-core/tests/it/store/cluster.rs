@@ -7,12 +7,12 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab_core::cluster::driver::{Driver, Interceptor};
+use ringlab_core::internal::cluster::{Driver, Interceptor};
+use ringlab_core::internal::protocol::{AntiEntropyMessage, Message};
 use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::settings::{Setting, Settings};
 use ringlab_core::store::node::{NodeResources, StartOptions};
-use ringlab_core::store::protocol::contents::{AntiEntropyMessage, Message};
 use ringlab_core::store::protocol::layout::{Layout, MembershipChange};
 use ringlab_core::store::storage::disk::MemoryDisk;
 use ringlab_core::store::{

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::Options;
 use ringlab_core::store::model::settings::{Setting, Strictness};
-use ringlab_core::store::protocol::Options;
 use ringlab_core::store::{Condition, ETag, Outcome, Refusal, Request};
 
 use super::cluster::{Cluster, key, put};

@@ -7,13 +7,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab_core::cluster::driver::Driver;
+use ringlab_core::internal::cluster::Driver;
+use ringlab_core::internal::offline::{OfflineScan, Source};
+use ringlab_core::internal::protocol::NodeState;
 use ringlab_core::ring::{NodeId, Ring, Weight};
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::{Setting, Settings};
 use ringlab_core::store::node::{NodeResources, StartError};
-use ringlab_core::store::offline::{OfflineScan, Source};
-use ringlab_core::store::protocol::NodeState;
 use ringlab_core::store::protocol::layout::{Layout, MembershipChange};
 use ringlab_core::store::storage::disk::{Disk, DiskError, MemoryDisk, Operation};
 use ringlab_core::store::{AdminCommand, Input, Node, Outcome, Request, RequestId};

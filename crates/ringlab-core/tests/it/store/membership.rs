@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::NodeState;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::AdminCommand;
-use ringlab_core::store::protocol::NodeState;
 use ringlab_core::store::protocol::layout::MembershipChange;
 
 use super::cluster::Cluster;

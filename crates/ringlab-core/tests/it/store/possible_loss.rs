@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use ringlab_core::internal::model::QuorumConfig;
 use ringlab_core::ring::TokenRange;
 use ringlab_core::ring::hash::{Token, token};
-use ringlab_core::store::model::quorum::QuorumConfig;
 use ringlab_core::store::model::settings::{Setting, Settings};
 use ringlab_core::store::protocol::layout::MembershipChange;
 use ringlab_core::store::storage::disk::{Disk, MemoryDisk};

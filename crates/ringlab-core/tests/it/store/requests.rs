@@ -1,7 +1,7 @@
 //! Write options and limits.
 
+use ringlab_core::internal::protocol::Options;
 use ringlab_core::store::model::settings::Setting;
-use ringlab_core::store::protocol::Options;
 use ringlab_core::store::{AdminCommand, Outcome, Refusal, Request};
 
 use super::cluster::{Cluster, key, put};

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use ringlab_core::internal::offline::{OfflineScan, Source};
+use ringlab_core::internal::protocol::Options;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::Setting;
-use ringlab_core::store::offline::{OfflineScan, Source};
-use ringlab_core::store::protocol::Options;
 use ringlab_core::store::storage::disk::MemoryDisk;
 use ringlab_core::store::{Outcome, Request};
 

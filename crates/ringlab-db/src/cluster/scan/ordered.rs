@@ -1,8 +1,8 @@
 //! Sends the requests of an [`OrderedPlan`] to the nodes of this process and to its peers.
 
 use futures_util::future::join_all;
+use ringlab_core::internal::api::{IndexRequest, IndexSlice, OrderedPlan, Page, Scan};
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::api::{IndexRequest, IndexSlice, OrderedPlan, Page, Scan};
 use ringlab_wire::{Call, Reply};
 
 use super::within_deadline;

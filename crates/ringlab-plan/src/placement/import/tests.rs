@@ -4,7 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use proptest::prelude::*;
-use ringlab_core::property::holds;
+use ringlab_core::internal::property::holds;
 
 use super::*;
 use crate::placement::topology::{ParseOptions, Topology, TopologyError};

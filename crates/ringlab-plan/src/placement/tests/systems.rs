@@ -4,7 +4,7 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab_core::sorted::{SortedMap, SortedSet};
+use ringlab_core::internal::sorted::{SortedMap, SortedSet};
 
 use super::*;
 

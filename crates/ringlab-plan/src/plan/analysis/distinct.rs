@@ -2,7 +2,7 @@
 
 use hashbrown::HashTable;
 
-use ringlab_core::keyspace::spread;
+use ringlab_core::internal::ring::spread;
 
 /// Each shard grows by itself, so memory never has to hold two copies of the whole table.
 const SHARDS: usize = 64;

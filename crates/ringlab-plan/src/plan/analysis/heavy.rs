@@ -8,7 +8,8 @@
 
 use std::cmp::Reverse;
 
-use ringlab_core::keyspace::{Load, spread};
+use ringlab_core::internal::ring::spread;
+use ringlab_core::keyspace::Load;
 
 use super::Seen;
 use super::table::{KeyTable, Row};

@@ -2,7 +2,8 @@
 
 use hashbrown::HashTable;
 
-use ringlab_core::keyspace::{Load, spread};
+use ringlab_core::internal::ring::spread;
+use ringlab_core::keyspace::Load;
 
 const KEY_BYTES_MAX: usize = 32 << 20;
 

@@ -1,6 +1,7 @@
 //! Today's load on each partition, as a dump records it.
 
-use ringlab_core::keyspace::{Load, spread};
+use ringlab_core::internal::ring::spread;
+use ringlab_core::keyspace::Load;
 use ringlab_core::ring::hash::token;
 
 use super::Dump;

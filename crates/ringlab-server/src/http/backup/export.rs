@@ -10,8 +10,8 @@ use axum::http::{Uri, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
-use ringlab_core::store::api::Scan;
-use ringlab_db::backup::Export;
+use ringlab_core::internal::api::Scan;
+use ringlab_db::internal::backup::Export;
 
 use crate::http::query::Query;
 use crate::http::{App, AppState, Download};

@@ -5,8 +5,8 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::Uri;
 use ringlab_client::ImportResponse;
-use ringlab_core::store::backup::Stored;
-use ringlab_db::backup::{Destination, Import, ImportOptions};
+use ringlab_core::internal::backup::Stored;
+use ringlab_db::internal::backup::{Destination, Import, ImportOptions};
 use tokio::time::Instant;
 
 use crate::http::body::Reservation;

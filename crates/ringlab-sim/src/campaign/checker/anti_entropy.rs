@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::protocol::Event;
+use ringlab_core::store::Event;
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::world::cluster::Observed;

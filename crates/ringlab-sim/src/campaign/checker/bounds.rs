@@ -1,6 +1,6 @@
 //! Checks that pending requests, hints and scheduled events stay bounded (L3).
 
-use ringlab_core::store::coordinator::REQUESTS_IN_FLIGHT_MAX;
+use ringlab_core::internal::node::REQUESTS_IN_FLIGHT_MAX;
 use ringlab_core::store::model::settings::Setting;
 
 use super::{Check, CheckContext, Invariant, Violations};

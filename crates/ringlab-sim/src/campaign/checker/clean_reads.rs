@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use ringlab_core::internal::protocol::{Message, RequestKind};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::contents::Message;
-use ringlab_core::store::protocol::{Event, RequestId, RequestKind};
+use ringlab_core::store::{Event, RequestId};
 use ringlab_core::time::Instant;
 
 use super::{Check, CheckContext, Invariant, Violations};

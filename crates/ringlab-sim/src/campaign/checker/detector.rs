@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::Event;
 use ringlab_core::store::model::settings::Setting;
-use ringlab_core::store::protocol::Event;
 use ringlab_core::time::Instant;
 
 use super::{Check, CheckContext, Invariant, Violations};

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use ringlab_core::internal::model::Dot;
+use ringlab_core::internal::protocol::Record;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::model::version::{Dot, Siblings};
-use ringlab_core::store::protocol::Record;
+use ringlab_core::store::model::version::Siblings;
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::world::cluster::{Node, Observed};

@@ -3,11 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use ringlab_core::internal::protocol::{HintId, Message};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::HintId;
-use ringlab_core::store::protocol::contents::Message;
 use ringlab_core::time::Instant;
 
 use super::{Check, CheckContext, Invariant, Violations};

@@ -4,10 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use ringlab_core::internal::protocol::{
+    Change, MembershipMessage, Message, NodeState, Stage, Step,
+};
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::protocol::contents::{MembershipMessage, Message};
-use ringlab_core::store::protocol::layout::{Change, Layout, Stage, Step};
-use ringlab_core::store::protocol::{Event, NodeState};
+use ringlab_core::store::Event;
+use ringlab_core::store::protocol::layout::Layout;
 
 use super::{Check, CheckContext, Exception, Invariant, Violations};
 use crate::world::cluster::{Node, Observed};

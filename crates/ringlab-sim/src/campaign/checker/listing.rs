@@ -1,12 +1,12 @@
 //! Checks that each node's index has all its keys, and that ordered listings are right (M3).
 
-use ringlab_core::store::api::{
+use ringlab_core::internal::api::{
     Content, Deployment, IndexRequest, Order, OrderedPlan, Presentation, Quorum, Scan,
 };
+use ringlab_core::internal::storage::StorageEngine;
 use ringlab_core::store::model::settings::Merge;
 use ringlab_core::store::model::version::ClusterId;
 use ringlab_core::store::protocol::layout::Layout;
-use ringlab_core::store::storage::StorageEngine;
 
 use super::{Check, CheckContext, Invariant, Violations};
 

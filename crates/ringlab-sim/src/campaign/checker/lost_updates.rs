@@ -6,7 +6,7 @@
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::protocol::{Outcome, RequestId};
+use ringlab_core::store::{Outcome, RequestId};
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::campaign::oracle::{Flaw, KeyHistory, Write};

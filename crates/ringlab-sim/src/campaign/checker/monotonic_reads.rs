@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::protocol::{Outcome, RequestId};
+use ringlab_core::store::{Outcome, RequestId};
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::campaign::oracle::{KeyHistory, Writes};

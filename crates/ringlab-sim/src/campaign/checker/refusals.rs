@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use ringlab_core::store::protocol::{Outcome, Refusal, RequestId};
+use ringlab_core::store::{Outcome, Refusal, RequestId};
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::campaign::oracle::{KeyHistory, Write};

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use ringlab_core::store::protocol::{Event, Outcome, RequestId};
+use ringlab_core::store::{Event, Outcome, RequestId};
 
 use super::{Check, CheckContext, Exception, Invariant, Violations};
 use crate::world::cluster::Observed;

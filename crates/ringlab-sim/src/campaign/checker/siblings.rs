@@ -2,7 +2,7 @@
 //!
 //! Each blind write, write with an unknown outcome, or extra dot for one write may add another.
 
-use ringlab_core::store::protocol::Outcome;
+use ringlab_core::store::Outcome;
 
 use super::{Check, CheckContext, Invariant, PAIRS_MAX, Violations};
 use crate::campaign::oracle::Writes;

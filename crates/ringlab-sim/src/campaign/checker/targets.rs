@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use ringlab_core::internal::model::Fallback;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::model::quorum::Fallback;
-use ringlab_core::store::protocol::{Answer, Outcome};
+use ringlab_core::store::{Answer, Outcome};
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::world::cluster::Observed;

@@ -2,8 +2,8 @@
 
 use std::fmt;
 
+use ringlab_core::internal::sorted::SortedSet;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedSet;
 
 /// A partition topology, modelled on Jepsen's nemeses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

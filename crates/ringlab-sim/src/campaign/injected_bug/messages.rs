@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use ringlab_core::ring::NodeId;
-use ringlab_core::store::model::health::{GossipUpdate, Health};
-use ringlab_core::store::model::version::{Siblings, VersionVector};
-use ringlab_core::store::protocol::contents::{
-    AntiEntropyMessage, MembershipMessage, Message, TombstoneGcMessage,
+use ringlab_core::internal::model::{GossipUpdate, Health};
+use ringlab_core::internal::protocol::{
+    AntiEntropyMessage, Lead, MembershipMessage, Message, Stage, Step, TombstoneGcMessage,
 };
-use ringlab_core::store::protocol::layout::{Lead, MembershipChange, Stage, Step};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::version::{Siblings, VersionVector};
+use ringlab_core::store::protocol::layout::MembershipChange;
 
 use super::{InjectedBug, Tampered};
 

@@ -5,7 +5,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use ringlab_core::store::api::Code;
+use ringlab_core::kv::Code;
 
 use super::{Run, trace};
 use crate::campaign::checker::{ApiChecker, Check, Checked};

@@ -5,8 +5,8 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::rc::Rc;
 
+use ringlab_core::internal::protocol::{AntiEntropyMessage, MembershipMessage, Message};
 use ringlab_core::store::model::settings::Settings;
-use ringlab_core::store::protocol::contents::{AntiEntropyMessage, MembershipMessage, Message};
 use ringlab_core::store::storage::disk::Disk;
 
 use super::regression_tests::{run_with_tables, timings};
@@ -322,7 +322,7 @@ fn more_files_do_not_raise_the_limit_on_a_refill_without_end() {
     let node = NodeId(0);
     run.track_refill(&Observed::Event(
         node,
-        Event::State(ringlab_core::store::protocol::NodeState::Joining),
+        Event::State(ringlab_core::internal::protocol::NodeState::Joining),
     ));
     let mut disk = run.cluster.disk(node).unwrap().clone();
     for number in 0..13 {

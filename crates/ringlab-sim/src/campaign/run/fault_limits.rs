@@ -1,8 +1,8 @@
 //! Limits destructive disk faults to those that the store guarantees to survive.
 
+use ringlab_core::internal::protocol::NodeState;
 use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight};
 use ringlab_core::store::model::settings::Setting;
-use ringlab_core::store::protocol::NodeState;
 use ringlab_core::store::protocol::layout::Layout;
 
 use super::Run;

@@ -4,11 +4,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use ringlab_core::internal::model::{Epoch, Health};
+use ringlab_core::internal::protocol::{NodeState, Stage};
 use ringlab_core::ring::{NodeId, NodeSpec, Ring};
-use ringlab_core::store::model::health::Health;
-use ringlab_core::store::model::settings::{AntiEntropy, Epoch, Setting, Settings};
-use ringlab_core::store::protocol::NodeState;
-use ringlab_core::store::protocol::layout::{Layout, Stage};
+use ringlab_core::store::model::settings::{AntiEntropy, Setting, Settings};
+use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::time::Instant;
 
 use super::{Run, trace};

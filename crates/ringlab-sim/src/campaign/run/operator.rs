@@ -1,9 +1,9 @@
 //! The simulated operator, who turns script steps into membership and settings requests.
 
+use ringlab_core::internal::protocol::NodeState;
 use ringlab_core::ring::{NodeId, NodeSpec, Weight, Zone};
 use ringlab_core::store::AdminCommand;
 use ringlab_core::store::model::settings::Setting;
-use ringlab_core::store::protocol::NodeState;
 use ringlab_core::store::protocol::layout::MembershipChange;
 
 use crate::campaign::fault::NodeIndex;

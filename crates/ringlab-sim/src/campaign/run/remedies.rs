@@ -1,8 +1,8 @@
 //! The operator once all faults have ended, who does what the status advises and nothing else.
 
+use ringlab_core::internal::supervision::Problem;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::AdminCommand;
-use ringlab_core::store::supervision::Problem;
 use ringlab_core::time::Instant;
 
 use super::Run;

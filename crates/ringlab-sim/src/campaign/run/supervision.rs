@@ -3,11 +3,11 @@
 
 use std::time::Duration;
 
-use ringlab_core::ring::{NodeId, Ring};
-use ringlab_core::store::protocol::layout::{Layout, MembershipChange};
-use ringlab_core::store::supervision::{
+use ringlab_core::internal::supervision::{
     ClusterState, JoinProgress, NodeReport, REJOIN_DELAY, Submission,
 };
+use ringlab_core::ring::{NodeId, Ring};
+use ringlab_core::store::protocol::layout::{Layout, MembershipChange};
 use ringlab_core::time::Instant;
 
 use super::Run;

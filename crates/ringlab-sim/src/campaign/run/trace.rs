@@ -1,8 +1,8 @@
 //! Formats a run as a readable trace.
 
+use ringlab_core::internal::protocol::{ExchangeEnd, Message};
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::protocol::contents::Message;
-use ringlab_core::store::protocol::{Event, ExchangeEnd, Outcome, Request};
+use ringlab_core::store::{Event, Outcome, Request};
 use ringlab_core::time::Instant;
 
 use super::START_TIME;

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use ringlab_core::store::api::Quorum;
-use ringlab_core::store::model::settings::Setting::{self, N, R, W};
+use ringlab_core::internal::api::Quorum;
+use ringlab_core::store::model::settings::Setting;
+use ringlab_core::store::model::settings::Setting::{N, R, W};
 
 use super::{SALT, SMALL_MEMTABLE_BYTES, Trial, TrialAction};
 use crate::campaign::fault::Fault;

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use ringlab_core::store::api::Quorum;
+use ringlab_core::internal::api::Quorum;
 
 use super::{Trial, TrialAction};
 use crate::campaign::workload::api::{ApiKey, Call, LONG_TTL_SECONDS, Replaces, Restart};

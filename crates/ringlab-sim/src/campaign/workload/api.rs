@@ -11,7 +11,8 @@ mod watcher;
 use std::fmt;
 use std::time::Duration;
 
-use ringlab_core::store::api::{ApiResult, Code, Counted, Object, Quorum, Versions};
+use ringlab_core::internal::api::{ApiResult, Counted, Object, Quorum, Versions};
+use ringlab_core::kv::Code;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
 

@@ -7,10 +7,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::RequestKind;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::RequestKind;
 use ringlab_core::store::{Condition, ETag, Outcome, Request, RequestId, Sequencer};
 use ringlab_core::time::Instant;
 

@@ -5,11 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use ringlab_core::internal::protocol::{Command, RequestKind};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::protocol::{
-    Answer, Command, Outcome, Refusal, Request, RequestId, RequestKind,
-};
+use ringlab_core::store::{Answer, Outcome, Refusal, Request, RequestId};
 use ringlab_core::time::Instant;
 
 use super::user::{make_value, random_options, value_names};

@@ -4,10 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::{Command, Options};
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::settings::{Merge, ReadRepair, Strictness};
 use ringlab_core::store::model::version::VersionVector;
-use ringlab_core::store::protocol::{Answer, Command, Options, Outcome, Refusal, RequestId};
+use ringlab_core::store::{Answer, Outcome, Refusal, RequestId};
 use ringlab_core::time::Instant;
 
 use super::{HUGE_BYTES, Operation, OperationData, OperationRecord, OperationStatus, Size};

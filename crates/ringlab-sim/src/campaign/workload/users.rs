@@ -1,8 +1,9 @@
 //! Connects the simulated users to the cluster and the oracle, and records their operations.
 
 use crate::world::cluster::Node;
+use ringlab_core::internal::protocol::RequestKind;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::protocol::{Outcome, Request, RequestId, RequestKind};
+use ringlab_core::store::{Outcome, Request, RequestId};
 use ringlab_core::time::Instant;
 
 use super::managed_client::{Action, ManagedClient};

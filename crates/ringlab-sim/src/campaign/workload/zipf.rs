@@ -1,6 +1,6 @@
 //! A Zipf sampler that uses integer arithmetic, so results are identical on every platform.
 
-use ringlab_core::store::protocol::Random;
+use ringlab_core::store::Random;
 
 use crate::world::random::SimRng;
 

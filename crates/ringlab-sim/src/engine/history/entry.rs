@@ -1,8 +1,8 @@
 //! Derives the figures of a history entry from what its change moves.
 
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::{NodeId, Spread};
-use ringlab_core::sorted::SortedMap;
 
 use super::flows::{Change, Moves, index_of};
 use crate::engine::protocol::{Cause, HistoryEntry, Holdings, Redistribution};

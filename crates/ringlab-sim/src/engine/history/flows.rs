@@ -1,8 +1,9 @@
 //! Counts the keys that each node gives to each other in a change.
 
+use ringlab_core::internal::sorted;
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::hash::{Token, token};
 use ringlab_core::ring::{NodeId, PreferenceList, Replication, Ring, TokenRange};
-use ringlab_core::sorted::{self, SortedMap};
 
 use crate::engine::protocol::{Flow, KeyMove, Member, Redistribution, pair_replicas};
 

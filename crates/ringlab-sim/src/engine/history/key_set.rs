@@ -1,10 +1,10 @@
 //! Remembers which keys existed when a history entry was recorded, so that a key that is put later is not
 //! shown as moved.
 
+use ringlab_core::internal::sorted::SortedMap;
+use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::hash::Token;
-use ringlab_core::sorted::SortedMap;
-use ringlab_core::store::storage::RangeSet;
 
 use crate::engine::contents::Contents;
 

@@ -1,7 +1,8 @@
 //! Describes the nodes of a layout, and gives each a slot.
 
+use ringlab_core::internal::sorted;
+use ringlab_core::internal::sorted::SortedSet;
 use ringlab_core::ring::NodeSpec;
-use ringlab_core::sorted::{self, SortedSet};
 
 use crate::engine::protocol::{Member, fair_shares};
 

@@ -1,8 +1,8 @@
 //! Builds the history of a cluster that no engine runs, from its rings.
 
+use ringlab_core::internal::sorted;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::ring::{Replication, Ring};
-use ringlab_core::sorted;
 
 use super::flows::{Change, Counter};
 use super::members;

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::Phase;
 use ringlab_core::keyspace::{Imbalance, Load};
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
-use ringlab_core::store::protocol::Phase;
 use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 

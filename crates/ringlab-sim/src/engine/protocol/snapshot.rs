@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use ringlab_core::internal::model::Health;
+use ringlab_core::internal::protocol::NodeState;
 use ringlab_core::keyspace::{Imbalance, Load};
 use ringlab_core::ring::hash::Token;
 use ringlab_core::ring::{NodeId, NodeName, Weight, Zone};
-use ringlab_core::store::model::health::Health;
 use ringlab_core::store::model::settings::Setting;
-use ringlab_core::store::protocol::NodeState;
 use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 

@@ -1,9 +1,9 @@
 //! Step-by-step traces of client requests.
 
+use ringlab_core::internal::model::Fallback;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::store::Refusal;
-use ringlab_core::store::model::quorum::Fallback;
 use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 

@@ -3,8 +3,8 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+use ringlab_core::internal::model::Health;
 use ringlab_core::store;
-use ringlab_core::store::model::health::Health;
 
 use super::*;
 use crate::engine::protocol::{Condition, Fault, PossibleDataLoss};

@@ -1,6 +1,6 @@
 //! The requests of an application under test, and their results. They mirror the server's HTTP API.
 
-use ringlab_core::store::api::batch;
+use ringlab_core::internal::batch;
 use serde::{Deserialize, Serialize};
 
 use super::LabError;

@@ -242,7 +242,7 @@ pub struct Impairments {
 
 /// Availability according to the nodes' actual conditions, whatever gossip has detected.
 ///
-/// This is [`Health`](ringlab_core::store::health::Health), counted in keys.
+/// This is [`Health`](ringlab_core::internal::node::Health), counted in keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ClusterHealth {

@@ -1,7 +1,7 @@
 //! What the pictures of anti-entropy, gossip and version vectors are drawn from.
 
+use ringlab_core::internal::model::Health;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::model::health::Health;
 use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 

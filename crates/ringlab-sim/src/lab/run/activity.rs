@@ -2,9 +2,9 @@
 
 use std::collections::VecDeque;
 
+use ringlab_core::internal::protocol::Message;
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedMap;
-use ringlab_core::store::protocol::contents::Message;
 
 use crate::lab::protocol::{MessageKind, MessageSample, RequestSample};
 

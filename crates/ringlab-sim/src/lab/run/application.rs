@@ -18,17 +18,16 @@ use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
-use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::{SortedMap, SortedSet};
-use ringlab_core::store::api::batch::{ResponseSize, group_by_key};
-use ringlab_core::store::api::{
+use ringlab_core::internal::api::{
     ApiResult, Deployment, Operation, REQUESTS_MAX, Reply, Update, UpdateQueues,
 };
+use ringlab_core::internal::batch::{ResponseSize, group_by_key};
+use ringlab_core::internal::protocol::{Command, Message};
+use ringlab_core::internal::sorted::{SortedMap, SortedSet};
+use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::{ClusterId, Siblings};
-use ringlab_core::store::protocol::contents::Message;
-use ringlab_core::store::protocol::{Command, Event};
-use ringlab_core::store::{Client, Next, Outcome, Request, RequestId, Sequencer};
+use ringlab_core::store::{Client, Event, Next, Outcome, Request, RequestId, Sequencer};
 use ringlab_core::time::Instant;
 
 use self::history::{History, Success};

@@ -1,6 +1,7 @@
 //! Splits a stored value into its content type and its bytes.
 
-use ringlab_core::store::model::envelope::{self, DEFAULT_TYPE};
+use ringlab_core::internal::envelope;
+use ringlab_core::internal::envelope::DEFAULT_TYPE;
 use ringlab_core::store::model::pair::Value;
 
 /// Returns the content type and the bytes. A malformed envelope is returned whole, as untyped bytes.

@@ -4,9 +4,9 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use std::time::Duration;
 
+use ringlab_core::internal::model::Health;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::Event;
-use ringlab_core::store::model::health::Health;
 use ringlab_core::time::Instant;
 
 use super::activity::push_bounded;

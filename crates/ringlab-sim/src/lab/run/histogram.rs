@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use ringlab_core::sorted::SortedMap;
-use ringlab_core::time::micros;
+use ringlab_core::internal::sorted::SortedMap;
+use ringlab_core::internal::time::micros;
 
 /// Leading bits that a bucket preserves, for a relative error of at most 1/64.
 const SIGNIFICANT_BITS: u32 = 6;

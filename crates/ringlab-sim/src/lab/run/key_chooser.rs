@@ -5,8 +5,8 @@ use std::sync::Arc;
 use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::TokenRange;
 use ringlab_core::ring::hash::Token;
+use ringlab_core::store::Random;
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::protocol::Random;
 
 use crate::lab::protocol::Skew;
 use crate::world::random::SimRng;

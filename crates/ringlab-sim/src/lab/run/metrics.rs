@@ -3,9 +3,9 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::Message;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::contents::Message;
 use ringlab_core::time::Instant;
 
 use super::histogram::Histogram;

@@ -2,10 +2,11 @@
 
 use std::collections::VecDeque;
 
+use ringlab_core::internal::protocol::{ExchangeEnd, Record};
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::Event;
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::protocol::{Event, ExchangeEnd, Record};
 use ringlab_core::time::Instant;
 
 use super::activity::push_bounded;

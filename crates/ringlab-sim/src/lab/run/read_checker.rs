@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::Message;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::contents::Message;
-use ringlab_core::store::protocol::{Answer, Outcome, RequestId};
+use ringlab_core::store::{Answer, Outcome, RequestId};
 use ringlab_core::time::Instant;
 
 use super::tracer::{delivery, to_message, versions};

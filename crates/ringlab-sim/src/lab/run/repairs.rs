@@ -2,12 +2,13 @@
 
 use std::rc::Rc;
 
+use ringlab_core::internal::merkle::{FAN_OUT, Tree};
+use ringlab_core::internal::protocol::{AntiEntropyMessage, ExchangeEnd, Message};
+use ringlab_core::internal::sorted;
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::{self, SortedMap};
+use ringlab_core::store::Event;
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::protocol::contents::{AntiEntropyMessage, Message};
-use ringlab_core::store::protocol::merkle::{FAN_OUT, Tree};
-use ringlab_core::store::protocol::{Event, ExchangeEnd};
 use ringlab_core::time::Instant;
 
 use crate::engine::Engine;

@@ -1,9 +1,9 @@
 //! Turns a coordinator's events into the rounds of one request.
 
+use ringlab_core::internal::model::Health;
+use ringlab_core::internal::protocol::{Message, RequestKind};
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::model::health::Health;
-use ringlab_core::store::protocol::contents::Message;
-use ringlab_core::store::protocol::{Event, Outcome, Refusal, RequestId, RequestKind};
+use ringlab_core::store::{Event, Outcome, Refusal, RequestId};
 
 use crate::engine::Engine;
 use crate::engine::protocol::Condition;

@@ -7,9 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::Command;
 use ringlab_core::keyspace::Keyspace;
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::protocol::{Answer, Command, Outcome, RequestId};
+use ringlab_core::store::{Answer, Outcome, RequestId};
 use ringlab_core::time::Instant;
 
 use super::key_chooser::KeyChooser;

@@ -5,8 +5,9 @@
 
 use std::time::Duration;
 
+use ringlab_core::internal::sorted;
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::{self, SortedMap};
 use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 

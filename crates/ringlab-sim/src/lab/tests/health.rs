@@ -5,8 +5,9 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::collections::BTreeMap;
 
+use ringlab_core::internal::protocol::Command as StoreCommand;
 use ringlab_core::store::model::pair::{Key, Value};
-use ringlab_core::store::protocol::{Command as StoreCommand, Outcome, RequestId};
+use ringlab_core::store::{Outcome, RequestId};
 
 use super::*;
 use crate::engine::COORDINATOR;

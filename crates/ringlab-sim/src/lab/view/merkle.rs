@@ -2,8 +2,9 @@
 
 use std::cmp::Reverse;
 
+use ringlab_core::internal::sorted;
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::{self, SortedMap};
 use ringlab_core::time::Instant;
 
 use crate::engine::Engine;

@@ -1,8 +1,9 @@
 //! Describes one node's hints, logs, storage and view of its peers.
 
+use ringlab_core::internal::protocol::NodeState;
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedMap;
-use ringlab_core::store::protocol::{Event, NodeState};
+use ringlab_core::store::Event;
 
 use super::members;
 use crate::engine::Engine;

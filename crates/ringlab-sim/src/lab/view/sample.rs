@@ -1,8 +1,8 @@
 //! Samples the keys, and follows them by reading them straight from the nodes.
 
+use ringlab_core::internal::node::Health;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::ring::{Ring, TokenRange};
-use ringlab_core::store::health::Health;
 use ringlab_core::store::model::pair::Key;
 
 use crate::engine::protocol::Snapshot;

@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::{Input, PeerMessage, Request, RequestId};
 
 use super::clients::request_bytes;

@@ -2,12 +2,11 @@
 
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::{Command, RequestKind, Stage};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::layout::Stage;
-use ringlab_core::store::protocol::{Command, Event, RequestKind};
-use ringlab_core::store::{Input, Outcome, Request, RequestId};
+use ringlab_core::store::{Event, Input, Outcome, Request, RequestId};
 
 use super::{Cluster, CompletedRequest, Node, Observed, ScheduledEvent, Tapped};
 use crate::world::network::Endpoint;

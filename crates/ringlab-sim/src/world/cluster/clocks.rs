@@ -1,7 +1,7 @@
 //! The nodes' monotonic clocks, by which they set their timers.
 
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedMap;
 use ringlab_core::time::Instant;
 
 use crate::world::clock::Clock;

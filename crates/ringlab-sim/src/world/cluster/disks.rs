@@ -4,8 +4,8 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::Input;
 use ringlab_core::time::Instant;
 

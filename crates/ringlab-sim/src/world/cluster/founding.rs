@@ -5,12 +5,12 @@
 
 use std::sync::Arc;
 
+use ringlab_core::internal::node::held_ranges;
+use ringlab_core::internal::sorted::SortedMap;
+use ringlab_core::internal::storage::LsmSettings;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::Input;
-use ringlab_core::store::node::held_ranges;
 use ringlab_core::store::protocol::layout::Layout;
-use ringlab_core::store::storage::LsmSettings;
 use ringlab_core::time::Instant;
 
 use super::callers::Callers;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ringlab_core::store::protocol::contents::Message;
+use ringlab_core::internal::protocol::Message;
 use ringlab_core::store::{Effect, Event, Input, RequestId};
 use ringlab_core::time::Instant;
 

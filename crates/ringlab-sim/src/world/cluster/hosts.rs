@@ -5,14 +5,14 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use ringlab_core::internal::protocol::{AppendId, Record};
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::{NodeId, Ring};
-use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::Input;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::layout::Layout;
-use ringlab_core::store::protocol::{AppendId, Record};
 use ringlab_core::time::Instant;
 
 use super::{Cluster, Node, NodeDisk, Observed, ScheduledEvent, Tapped};

@@ -3,9 +3,8 @@
 use std::fmt::Debug;
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::{Command, Message, Options};
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::protocol::contents::Message;
-use ringlab_core::store::protocol::{Command, Options};
 use ringlab_core::store::{Event, Outcome, RequestId};
 
 use super::Cluster;

@@ -1,8 +1,7 @@
 //! Carries messages between nodes.
 
+use ringlab_core::internal::protocol::{AppendId, MembershipMessage, Message};
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::protocol::AppendId;
-use ringlab_core::store::protocol::contents::{MembershipMessage, Message};
 use ringlab_core::store::{Input, PeerMessage};
 
 use super::batches::messages_in;

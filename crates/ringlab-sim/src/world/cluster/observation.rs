@@ -3,11 +3,11 @@
 
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::{AppendId, Record};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::protocol::{Answer, AppendId, Record};
-use ringlab_core::store::{Event, Outcome, PeerMessage, Request, RequestId};
+use ringlab_core::store::{Answer, Event, Outcome, PeerMessage, Request, RequestId};
 use ringlab_core::time::Instant;
 
 use super::Cluster;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use ringlab_core::internal::protocol::NodeState;
 use ringlab_core::ring::{NodeId, NodeSpec};
-use ringlab_core::store::protocol::NodeState;
 use ringlab_core::store::protocol::layout::{Layout, MembershipChange};
 use ringlab_core::store::{AdminCommand, Input};
 

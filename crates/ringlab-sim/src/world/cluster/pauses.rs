@@ -1,7 +1,7 @@
 //! Paused nodes, and the inputs that wait for them to resume.
 
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::Input;
 use ringlab_core::time::Instant;
 

@@ -1,9 +1,8 @@
 //! Changes to the settings of a running cluster.
 
+use ringlab_core::internal::protocol::{Message, NodeState, SettingsMessage};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::settings::{Setting, SettingError};
-use ringlab_core::store::protocol::NodeState;
-use ringlab_core::store::protocol::contents::{Message, SettingsMessage};
 use ringlab_core::store::{AdminCommand, Input};
 
 use super::{Cluster, Node};

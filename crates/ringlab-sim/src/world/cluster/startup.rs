@@ -6,12 +6,11 @@
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::Input;
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::ClusterId;
 use ringlab_core::store::node::{NodeResources, StartError, StartOptions};
-use ringlab_core::store::protocol::Random;
 use ringlab_core::store::protocol::layout::Layout;
+use ringlab_core::store::{Input, Random};
 use ringlab_core::time::Instant;
 
 use super::hosts::Host;

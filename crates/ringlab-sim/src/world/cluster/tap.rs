@@ -2,9 +2,8 @@
 //!
 //! Unlike observations, it says when each message arrives and leaves the event stream alone.
 
+use ringlab_core::internal::protocol::{Message, Record, RequestKind};
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::protocol::contents::Message;
-use ringlab_core::store::protocol::{Record, RequestKind};
 use ringlab_core::store::{Event, Outcome, RequestId};
 use ringlab_core::time::Instant;
 

@@ -2,10 +2,10 @@
 
 use std::rc::Rc;
 
+use ringlab_core::internal::protocol::TimerId;
+use ringlab_core::internal::storage::LsmSettings;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::Input;
-use ringlab_core::store::protocol::contents::TimerId;
-use ringlab_core::store::storage::LsmSettings;
 use ringlab_core::time::Instant;
 
 use super::callers::Callers;

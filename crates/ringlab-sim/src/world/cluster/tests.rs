@@ -6,14 +6,13 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::NodeState;
+use ringlab_core::internal::storage::StorageEngine;
 use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::NodeState;
-use ringlab_core::store::protocol::Random;
-use ringlab_core::store::storage::StorageEngine;
-use ringlab_core::store::{Outcome, Request, RequestId};
+use ringlab_core::store::{Outcome, Random, Request, RequestId};
 use ringlab_core::time::Instant;
 
 use super::tap::Tapped;

@@ -8,8 +8,8 @@ mod tests;
 
 use std::collections::BTreeMap;
 
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::Timer;
 use ringlab_core::time::Instant;
 

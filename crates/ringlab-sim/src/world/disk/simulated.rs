@@ -6,8 +6,8 @@ use std::fmt;
 use std::ops::Range;
 use std::time::Duration;
 
-use ringlab_core::sorted::SortedMap;
-use ringlab_core::store::storage::Task;
+use ringlab_core::internal::sorted::SortedMap;
+use ringlab_core::internal::storage::Task;
 use ringlab_core::store::storage::disk::{Disk, DiskError, Operation};
 
 use self::contents::Contents;

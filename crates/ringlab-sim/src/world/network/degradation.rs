@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedMap;
 
 use crate::world::random::SimRng;
 

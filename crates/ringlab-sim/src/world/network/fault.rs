@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use ringlab_core::internal::sorted::SortedSet;
 use ringlab_core::ring::NodeId;
-use ringlab_core::sorted::SortedSet;
 use ringlab_core::time::Instant;
 
 /// An endpoint of a link.

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::Session;
+use ringlab_core::internal::model::{ContextError, Dot};
+use ringlab_core::store::Answer;
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::model::version::{ClusterId, ContextError, Dot, Siblings, VersionVector};
-use ringlab_core::store::protocol::Answer;
+use ringlab_core::store::model::version::{ClusterId, Siblings, VersionVector};
 
 /// Maximum number of cached contexts. The least recently used is evicted and re-read on demand.
 pub(super) const CONTEXTS_MAX: usize = 4_096;
@@ -39,7 +40,8 @@ impl Session {
     /// ```
     /// use ringlab_sim::world::session::Session;
     /// use ringlab_core::store::model::pair::Key;
-    /// use ringlab_core::store::model::version::{ClusterId, ContextError};
+    /// use ringlab_core::store::model::version::ClusterId;
+    /// use ringlab_core::internal::model::ContextError;
     /// let key = Key::new(b"cart")?;
     /// let cluster = ClusterId(7);
     /// let reader = Session::default();

@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use ringlab_core::store::protocol::Random;
-use ringlab_core::time::doubled;
+use ringlab_core::internal::time::doubled;
+use ringlab_core::store::Random;
 
 /// Maximum number of retries that the budget can accumulate.
 pub(super) const RETRY_BUDGET_MAX: u32 = 10;

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use ringlab_core::internal::node::Identity;
+use ringlab_core::internal::protocol::TimerId;
 use ringlab_core::ring::{NodeId, NodeSpec};
 use ringlab_core::store::model::settings::{AntiEntropy, Setting};
-use ringlab_core::store::node::{Identity, StartError, StartOptions};
-use ringlab_core::store::protocol::contents::TimerId;
+use ringlab_core::store::node::{StartError, StartOptions};
 use ringlab_core::store::protocol::layout::MembershipChange;
 use ringlab_sim::world::disk::{MILLION, SimulatedDisk};
 use ringlab_sim::world::network::NetworkFault;

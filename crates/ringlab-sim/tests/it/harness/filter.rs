@@ -2,9 +2,9 @@
 
 use std::cell::{Cell, RefCell};
 
+use ringlab_core::internal::protocol::{AntiEntropyMessage, Command, Message, Options};
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::protocol::contents::{AntiEntropyMessage, Message};
-use ringlab_core::store::protocol::{Command, Options, Random};
+use ringlab_core::store::Random;
 use ringlab_sim::world::cluster::testing::Interceptor;
 use ringlab_sim::world::cluster::{Cluster, Tampered};
 use ringlab_sim::world::random::SimRng;

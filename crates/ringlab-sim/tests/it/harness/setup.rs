@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use ringlab_core::internal::storage::LsmSettings;
 use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab_core::ring::{NodeId, NodeSpec, Replication, Spread, Weight};
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::settings::{
     GossipSettings, HintSettings, ReadRepair, Setting, Settings, Strictness,
 };
-use ringlab_core::store::storage::LsmSettings;
 use ringlab_sim::world::cluster::WorldOptions;
 use ringlab_sim::world::disk::{DiskFaults, DiskOptions, MILLION};
 use ringlab_sim::world::network::{LinkSelector, NetworkFault, NetworkOptions};

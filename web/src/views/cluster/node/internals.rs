@@ -1,6 +1,6 @@
 //! What a node holds and believes: its view of its peers, hints, Merkle trees, log and SSTables.
 
-use ringlab_core::sorted;
+use ringlab_core::internal::sorted;
 use ringlab_sim::engine::protocol::{Health, NodeTable};
 use ringlab_sim::lab::protocol::{LogLine, NodeDetails, StorageDetails};
 use yew::prelude::*;

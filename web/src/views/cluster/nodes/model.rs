@@ -2,8 +2,8 @@
 
 use std::cmp::Ordering;
 
+use ringlab_core::internal::sorted;
 use ringlab_core::keyspace::Load;
-use ringlab_core::sorted;
 use ringlab_sim::engine::protocol::{Condition, NodeRow, NodeState, NodeTable, fair_shares};
 
 pub use crate::ui::tags::tag;

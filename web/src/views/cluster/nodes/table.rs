@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use ringlab_core::sorted;
+use ringlab_core::internal::sorted;
 use ringlab_sim::engine::protocol::{NodeState, NodeTable};
 use web_sys::Element;
 use yew::prelude::*;

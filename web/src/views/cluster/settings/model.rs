@@ -1,6 +1,7 @@
 //! View model of the settings panel: groups the settings and formats their values.
 
-use ringlab_core::store::model::settings::{Setting, Unit};
+use ringlab_core::internal::model::Unit;
+use ringlab_core::store::model::settings::Setting;
 
 use super::text::GROUPS;
 pub use crate::ui::settings::value_text;

@@ -10,7 +10,7 @@ use crate::ring::{REPLICAS_MAX, Replication, Spread};
 ///
 /// ```
 /// # use ringlab_core as ringlab;
-/// use ringlab::store::model::quorum::{QuorumConfig, QuorumConfigError};
+/// use ringlab::internal::model::{QuorumConfig, QuorumConfigError};
 /// use ringlab::ring::{Replication, Spread};
 /// let replication = Replication { n: 3, spread: Spread::Any };
 /// let config = QuorumConfig { replication, r: 1, w: 3 };
@@ -112,7 +112,8 @@ impl QuorumConfig {
     ///
     /// ```
     /// # use ringlab_core as ringlab;
-    /// use ringlab::{store::model::quorum::QuorumConfig, store::model::settings::Settings};
+    /// use ringlab::internal::model::QuorumConfig;
+    /// use ringlab::store::model::settings::Settings;
     /// let before = Settings::DEFAULT.quorum_config();
     /// assert!(before.sees_writes_of(&before));
     /// // R = 1 needs three copies, but earlier writes may have only two.

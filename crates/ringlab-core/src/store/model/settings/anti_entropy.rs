@@ -6,22 +6,23 @@ use super::Setting;
 use super::field::Field;
 
 /// Minimum time between the exchanges that a node starts.
-pub const EXCHANGE_INTERVAL_MIN: Duration = Duration::from_millis(100);
+pub(crate) const EXCHANGE_INTERVAL_MIN: Duration = Duration::from_millis(100);
 /// Maximum exchange interval: one week, the lifetime of Riak's hashtrees.
-pub const EXCHANGE_INTERVAL_MAX: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+pub(crate) const EXCHANGE_INTERVAL_MAX: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 /// Default exchange interval: the same as Garage's and close to Riak's 8 minutes.
 pub const EXCHANGE_INTERVAL: Duration = Duration::from_secs(10 * 60);
 /// Maximum bucket count, matching Riak's hashtree segments and Cassandra's deepest tree.
 pub const BUCKETS_MAX: u32 = 1 << 20;
 /// Default bucket count: the width of one level of Riak's hashtree. A tree here covers only the
 /// ranges that two nodes share.
-pub const BUCKETS: u32 = 1 << 10;
+pub(crate) const BUCKETS: u32 = 1 << 10;
 
 /// Cluster-wide anti-entropy settings, which can be changed at run time.
 ///
 /// ```
 /// # use ringlab_core as ringlab;
-/// use ringlab::store::model::settings::{AntiEntropy, BUCKETS_MAX, EXCHANGE_INTERVAL};
+/// use ringlab::store::model::settings::AntiEntropy;
+/// use ringlab::internal::model::{BUCKETS_MAX, EXCHANGE_INTERVAL};
 /// assert!(AntiEntropy::new(EXCHANGE_INTERVAL, 64).is_ok());
 /// assert!(AntiEntropy::new(EXCHANGE_INTERVAL, 63).is_err(), "not a power of two");
 /// assert!(AntiEntropy::new(EXCHANGE_INTERVAL, 2 * BUCKETS_MAX).is_err());
@@ -133,7 +134,7 @@ impl BucketCount {
 
     /// Returns the base-2 logarithm of the number of buckets.
     #[must_use]
-    pub const fn exponent(self) -> u8 {
+    pub(crate) const fn exponent(self) -> u8 {
         self.exponent
     }
 }

@@ -5,7 +5,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
 use crate::ring::NodeId;
-use crate::store::storage::{FILTER_ONE_IN, LOG_SEGMENT_BYTES, MEMTABLE_BYTES};
+use crate::store::storage::lsm::{FILTER_ONE_IN, LOG_SEGMENT_BYTES, MEMTABLE_BYTES};
 
 fn with(values: &[(Setting, u64)]) -> Result<Settings, SettingError> {
     Settings::DEFAULT.with(values)

@@ -53,7 +53,7 @@ impl Unit {
     ///
     /// ```
     /// # use ringlab_core as ringlab;
-    /// use ringlab::store::model::settings::Unit;
+    /// use ringlab::internal::model::Unit;
     /// assert_eq!(Unit::Milliseconds.parse("3 h"), Some(10_800_000));
     /// assert_eq!(Unit::Bytes.parse("16MiB"), Some(16 << 20));
     /// assert_eq!(Unit::OneIn.parse("1 in 100"), Some(100));

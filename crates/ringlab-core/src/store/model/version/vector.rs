@@ -30,7 +30,7 @@ pub struct Actor {
 impl Actor {
     /// Returns whether this actor belongs to a hint.
     #[must_use]
-    pub const fn is_hint(self) -> bool {
+    pub(crate) const fn is_hint(self) -> bool {
         self.since >= HINT_SINCE_MIN
     }
 }
@@ -61,7 +61,8 @@ impl Dot {
 ///
 /// ```
 /// # use ringlab_core as ringlab;
-/// use ringlab::store::model::version::{Dot, VersionVector};
+/// use ringlab::internal::model::Dot;
+/// use ringlab::store::model::version::VersionVector;
 /// let dot = |counter| Dot { counter, ..Dot::PRELOADED };
 /// let mut read = VersionVector::default();
 /// read.include(dot(2));

@@ -98,7 +98,8 @@ pub enum ChangeError {
 /// ```
 /// # use ringlab_core as ringlab;
 /// use ringlab::HashRing;
-/// use ringlab::store::protocol::layout::{Change, MembershipChange, Placement};
+/// use ringlab::internal::protocol::{Change, Placement};
+/// use ringlab::store::protocol::layout::MembershipChange;
 /// use ringlab::ring::NodeId;
 /// use ringlab::store::model::settings::Settings;
 /// let names = HashRing::builder().nodes(["amber", "birch", "cedar", "dogwood"]).build()?;
@@ -247,7 +248,7 @@ impl Change {
 
     /// Returns the placement after an abort: `before`, with the ids of the added nodes reserved.
     #[must_use]
-    pub fn placement_after_abort(&self) -> Placement {
+    pub(crate) fn placement_after_abort(&self) -> Placement {
         let mut ring = Ring::clone(&self.before.ring);
         ring.reserve_ids_of(&self.after.ring);
         Placement {

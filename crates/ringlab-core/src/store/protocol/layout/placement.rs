@@ -25,7 +25,10 @@ impl Placement {
     ///
     /// ```
     /// # use ringlab_core as ringlab;
-    /// use ringlab::{HashRing, ring::hash::token, store::protocol::layout::Placement, store::model::settings::Settings};
+    /// use ringlab::HashRing;
+    /// use ringlab::ring::hash::token;
+    /// use ringlab::internal::protocol::Placement;
+    /// use ringlab::store::model::settings::Settings;
     /// let names = HashRing::builder().nodes(["amber", "birch", "cedar", "dogwood"]).build()?;
     /// let placement = Placement { ring: names.ring().clone().into(), sizes: Settings::DEFAULT.quorum_config() };
     /// let replicas = placement.replicas(token(b"user:42"));

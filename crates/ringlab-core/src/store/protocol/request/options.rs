@@ -47,7 +47,7 @@ impl Options {
     ///
     /// ```
     /// # use ringlab_core as ringlab;
-    /// use ringlab::store::protocol::Options;
+    /// use ringlab::internal::protocol::Options;
     /// use ringlab::store::model::settings::{Merge, Setting, SettingError};
     /// let options = Options::from_settings(&[(Setting::R, 1), (Setting::Merge, 1)])?;
     /// assert_eq!((options.r, options.merge), (Some(1), Some(Merge::LastWriterWins)));

@@ -3,7 +3,8 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use super::super::{MemoryEngine, Stats};
+use super::super::MemoryEngine;
+use super::super::engine::Stats;
 use super::*;
 use crate::store::storage::disk::MemoryDisk;
 

@@ -75,25 +75,6 @@ impl Disk for MemoryDisk {
     }
 }
 
-/// Implements [`Disk::read`] for a file that is held in memory. O(bytes).
-///
-/// # Errors
-///
-/// Returns [`DiskError::PastEnd`] if `file` is too short.
-pub fn read_within(
-    name: &str,
-    file: &[u8],
-    offset: u64,
-    bytes: &mut [u8],
-) -> Result<(), DiskError> {
-    let from = usize::try_from(offset).unwrap_or(usize::MAX);
-    let to = from.checked_add(bytes.len());
-    let found = to.and_then(|to| file.get(from..to));
-    let found = found.ok_or_else(|| DiskError::PastEnd { name: name.into() })?;
-    bytes.copy_from_slice(found);
-    Ok(())
-}
-
 fn missing(name: &str) -> DiskError {
     DiskError::Missing { name: name.into() }
 }

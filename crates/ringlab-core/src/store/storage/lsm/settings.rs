@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 ///
 /// ```
 /// # use ringlab_core as ringlab;
-/// use ringlab::store::storage::LsmSettings;
+/// use ringlab::internal::storage::LsmSettings;
 /// let error = LsmSettings { merge_width: 1, ..LsmSettings::DEFAULT }.check().unwrap_err();
 /// assert_eq!((error.setting, error.least, error.most), ("merge_width", 2, 16));
 /// ```
@@ -29,15 +29,15 @@ pub struct LsmSettings {
 }
 
 /// Bounds of [`LsmSettings::memtable_bytes`].
-pub const MEMTABLE_BYTES: RangeInclusive<u64> = 1 << 10..=1 << 30;
+pub(crate) const MEMTABLE_BYTES: RangeInclusive<u64> = 1 << 10..=1 << 30;
 /// Bounds of [`LsmSettings::log_segment_bytes`].
-pub const LOG_SEGMENT_BYTES: RangeInclusive<u64> = 1 << 10..=1 << 30;
+pub(crate) const LOG_SEGMENT_BYTES: RangeInclusive<u64> = 1 << 10..=1 << 30;
 /// Bounds of [`LsmSettings::block_bytes`].
-pub const BLOCK_BYTES: RangeInclusive<u64> = 1 << 7..=1 << 20;
+pub(crate) const BLOCK_BYTES: RangeInclusive<u64> = 1 << 7..=1 << 20;
 /// Bounds of [`LsmSettings::filter_one_in`].
-pub const FILTER_ONE_IN: RangeInclusive<u32> = 2..=1_000_000;
+pub(crate) const FILTER_ONE_IN: RangeInclusive<u32> = 2..=1_000_000;
 /// Bounds of [`LsmSettings::merge_width`].
-pub const MERGE_WIDTH: RangeInclusive<u32> = 2..=16;
+pub(crate) const MERGE_WIDTH: RangeInclusive<u32> = 2..=16;
 /// Bounds of [`LsmSettings::cache_bytes`].
 pub const CACHE_BYTES: RangeInclusive<u64> = 0..=1 << 40;
 

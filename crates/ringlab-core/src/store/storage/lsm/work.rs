@@ -42,7 +42,11 @@ impl<D: Disk> Lsm<D> {
     ///   the caller must record the additional loss before retrying.
     /// - [`LsmError::Stopped`] if the disk failed earlier.
     /// - [`LsmError::Disk`] if a disk operation fails.
-    pub fn drop_corrupt_blocks(&mut self, file: &str, lost: &RangeSet) -> Result<(), LsmError> {
+    pub(crate) fn drop_corrupt_blocks(
+        &mut self,
+        file: &str,
+        lost: &RangeSet,
+    ) -> Result<(), LsmError> {
         // An unfinished rewrite may have been started with other lost ranges.
         if self.is_salvaging() {
             self.abort_jobs();
@@ -137,7 +141,7 @@ impl<D: Disk> Lsm<D> {
     /// # Errors
     ///
     /// Returns any error from [`StorageEngine::visit`] or [`StorageEngine::put`].
-    pub fn erase_malformed(&mut self, token: Token) -> Result<(), LsmError> {
+    pub(crate) fn erase_malformed(&mut self, token: Token) -> Result<(), LsmError> {
         let after = Token(token.0.wrapping_sub(1));
         let mut malformed = BTreeMap::new();
         let range = TokenRange { after, to: token };

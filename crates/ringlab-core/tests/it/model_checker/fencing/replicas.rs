@@ -6,12 +6,12 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ringlab_core::HashRing;
+use ringlab_core::internal::protocol::Message;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::{ClusterId, Siblings};
 use ringlab_core::store::node::{Node, NodeResources, StartOptions};
-use ringlab_core::store::protocol::contents::Message;
 use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::store::storage::disk::MemoryDisk;
 use ringlab_core::store::{Effect, Input, Outcome, Request, RequestId};

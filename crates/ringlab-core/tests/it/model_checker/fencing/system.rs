@@ -3,10 +3,11 @@
 use std::hash::{Hash, Hasher};
 use std::time::Duration;
 
-use ringlab_core::store::api::{Deployment, Object, Quorum, Touch, Update, Write, record_of};
+use ringlab_core::internal::api::{Deployment, Object, Quorum, Touch, Update, Write, record_of};
+use ringlab_core::internal::node::Attempt;
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::{ClusterId, Siblings};
-use ringlab_core::store::{Attempt, Outcome, Request, Sequencer, next_epoch};
+use ringlab_core::store::{Outcome, Request, Sequencer, next_epoch};
 
 use super::history::{History, Told};
 use super::replicas::{KEY, Reach, Replicas};

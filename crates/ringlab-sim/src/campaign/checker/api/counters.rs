@@ -8,7 +8,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use ringlab_core::store::api::{Code, Object};
+use ringlab_core::internal::api::Object;
+use ringlab_core::kv::Code;
 
 use super::Checked;
 use crate::campaign::checker::Check;

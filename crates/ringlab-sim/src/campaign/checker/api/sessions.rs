@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use ringlab_core::store::api::Object;
+use ringlab_core::internal::api::Object;
 
 use super::Checked;
 use crate::campaign::checker::Check;

@@ -1,10 +1,10 @@
 //! Hooks through which tests inject bugs into the simulated server.
 
+use ringlab_core::internal::api::{ApiResult, Versions, Write, Written};
+use ringlab_core::internal::protocol::Stage;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::api::{ApiResult, Versions, Write, Written};
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::layout::Stage;
 use ringlab_core::store::{Request, RequestId};
 
 use crate::world::cluster::Node;

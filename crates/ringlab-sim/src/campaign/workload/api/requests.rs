@@ -3,12 +3,11 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use ringlab_core::internal::api::ApiResult;
+use ringlab_core::internal::protocol::{Placement, RequestKind};
+use ringlab_core::internal::supervision::NodeReport;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::api::ApiResult;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::RequestKind;
-use ringlab_core::store::protocol::layout::Placement;
-use ringlab_core::store::supervision::NodeReport;
 use ringlab_core::store::{Client, Next, Outcome, Request, RequestId, Sequencer, next_epoch};
 use ringlab_core::time::Instant;
 

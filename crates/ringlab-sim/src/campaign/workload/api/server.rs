@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use ringlab_core::store::Client;
-use ringlab_core::store::Request;
-use ringlab_core::store::api::{
-    ApiResult, Arguments, Change, Code, Deployment, Increment, Object, Operation, Precondition,
-    Touch, Update, UpdateQueues, Versions,
+use ringlab_core::internal::api::{
+    ApiResult, Arguments, Change, Deployment, Increment, Object, Operation, Precondition, Touch,
+    Update, UpdateQueues, Versions,
 };
-use ringlab_core::store::model::version::{ClusterId, Dot, Siblings};
-use ringlab_core::store::protocol::RequestKind;
+use ringlab_core::internal::model::Dot;
+use ringlab_core::internal::protocol::RequestKind;
+use ringlab_core::kv::Code;
+use ringlab_core::store::model::version::{ClusterId, Siblings};
+use ringlab_core::store::{Client, Request};
 use ringlab_core::time::Instant;
 
 use super::Hooks;

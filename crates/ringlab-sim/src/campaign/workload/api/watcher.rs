@@ -6,9 +6,9 @@
 
 use std::time::Duration;
 
-use ringlab_core::store::api::{Versions, Watch};
+use ringlab_core::internal::api::{Versions, Watch};
+use ringlab_core::internal::protocol::Record;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::Record;
 use ringlab_core::time::Instant;
 
 use crate::world::cluster::Cluster;

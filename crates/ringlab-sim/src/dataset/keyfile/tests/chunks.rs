@@ -1,7 +1,7 @@
 //! Checks that the result of parsing does not depend on how the file is split into chunks.
 
 use proptest::prelude::*;
-use ringlab_core::property::{holds, is_broken};
+use ringlab_core::internal::property::{holds, is_broken};
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 

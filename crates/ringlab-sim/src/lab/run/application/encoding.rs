@@ -3,8 +3,10 @@
 //! A call has its deadlines in simulated time, so that a link does not depend on the date at which
 //! the simulated wall clock starts.
 
-use ringlab_core::store::api::{self, ApiError, ApiResult, Arguments, Entry, Object, Quorum};
-use ringlab_core::store::protocol::RequestKind;
+use ringlab_core::internal::api;
+use ringlab_core::internal::api::{ApiResult, Arguments, Entry, Object, Quorum};
+use ringlab_core::internal::protocol::RequestKind;
+use ringlab_core::store::ApiError;
 use ringlab_core::time::Instant;
 
 use super::history::Success;

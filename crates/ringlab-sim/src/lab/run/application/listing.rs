@@ -1,6 +1,6 @@
 //! Lists keys from the nodes that the server can reach. It takes no simulated time.
 
-use ringlab_core::store::api::{
+use ringlab_core::internal::api::{
     ApiResult, Bounds, Deployment, IndexRequest, Listing, ListingArguments, OrderedPlan, Page,
     Presentation, Quorum, Scan, ScanPlan, Slice,
 };

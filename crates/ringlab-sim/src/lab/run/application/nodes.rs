@@ -1,8 +1,8 @@
 //! The nodes that the simulated server can reach, and its choice of a coordinator among them.
 
+use ringlab_core::internal::supervision::NodeReport;
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::Client;
-use ringlab_core::store::supervision::{Fitness, NodeReport};
+use ringlab_core::store::{Client, Fitness};
 
 use crate::engine::{COORDINATOR, Engine};
 

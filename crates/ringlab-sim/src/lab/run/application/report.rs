@@ -1,6 +1,6 @@
 //! Summarizes the operations on a few keys for the dashboard.
 
-use ringlab_core::sorted;
+use ringlab_core::internal::sorted;
 use ringlab_core::time::Instant;
 
 use super::Application;

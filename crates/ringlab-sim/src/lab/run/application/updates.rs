@@ -1,6 +1,6 @@
 //! Carries the requests of increments and touches. They wait and share writes as in the server.
 
-use ringlab_core::store::api::{
+use ringlab_core::internal::api::{
     ApiResult, Change, Increment, Operation, Quorum, Reply, Touch, Update,
 };
 use ringlab_core::store::model::version::Siblings;

@@ -3,9 +3,10 @@
 
 use std::time::Duration;
 
-use ringlab_core::store::api::{ApiError, ApiResult, Watch};
+use ringlab_core::internal::api::{ApiResult, Watch};
+use ringlab_core::internal::protocol::Record;
+use ringlab_core::store::ApiError;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::Record;
 use ringlab_core::time::Instant;
 
 use super::history::Success;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use ringlab_core::internal::protocol::Command;
 use ringlab_core::keyspace::KeyspaceBuilder;
 use ringlab_core::ring::{NodeId, NodeSpec, Replication, Ring, Spread, Weight, Zone};
 use ringlab_core::store::model::pair::{Key, Value};
@@ -13,7 +14,7 @@ use ringlab_core::store::model::settings::{
 };
 use ringlab_core::store::model::version::VersionVector;
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::protocol::{Command, Event, Outcome, RequestId};
+use ringlab_core::store::{Event, Outcome, RequestId};
 
 use super::Diagram;
 use crate::world::cluster::{Cluster, InitialState, Observed};

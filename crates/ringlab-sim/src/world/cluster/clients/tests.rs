@@ -7,9 +7,9 @@ use std::sync::Arc;
 
 use ringlab_core::keyspace::KeyspaceBuilder;
 use ringlab_core::ring::{NodeSpec, Ring, Weight, Zone};
+use ringlab_core::store::Answer;
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::version::{Siblings, VersionVector};
-use ringlab_core::store::protocol::Answer;
 use ringlab_core::time::Instant;
 
 use super::*;

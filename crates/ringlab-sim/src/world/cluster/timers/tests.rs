@@ -3,7 +3,7 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab_core::store::protocol::contents::TimerId;
+use ringlab_core::internal::protocol::TimerId;
 
 use super::*;
 

@@ -8,13 +8,13 @@ use std::ops::ControlFlow;
 use std::rc::Rc;
 
 use proptest::prelude::*;
-use ringlab_core::property::{holds, is_broken};
+use ringlab_core::internal::conformance::{LsmFixture, TINY, conforms, finds_bug, key};
+use ringlab_core::internal::property::{holds, is_broken};
+use ringlab_core::internal::storage::{Lsm, LsmError, LsmSettings, StorageEngine, Work};
 use ringlab_core::ring::TokenRange;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::storage::conformance::{LsmFixture, TINY, conforms, finds_bug, key};
-use ringlab_core::store::storage::{Lsm, LsmError, LsmSettings, StorageEngine, Work};
 
 use super::*;
 
