@@ -8,6 +8,8 @@ use super::repository::Repository;
 
 /// Modules whose types cross the worker boundary, and the sort helpers.
 const SHARED: &[&str] = &[
+    "ringlab_core::internal::model",
+    "ringlab_core::internal::sorted",
     "ringlab_core::keyspace",
     "ringlab_plan::internal::IMPORT_BYTES_MAX",
     "ringlab_plan::internal::format",
@@ -16,7 +18,6 @@ const SHARED: &[&str] = &[
     "ringlab_plan::placement::topology::KeyKind",
     "ringlab_plan::plan",
     "ringlab_core::ring",
-    "ringlab_core::sorted",
     "ringlab_core::store::model",
     "ringlab_core::time",
     "ringlab_sim::dataset::loading",
