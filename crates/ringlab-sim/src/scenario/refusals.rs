@@ -59,8 +59,8 @@ pub(super) fn describe_change(error: &ChangeError) -> String {
             id.0
         ),
         ChangeError::AnotherWaits => {
-            "another wish waits until all nodes have told what they know: ask again".into()
+            "another request is waiting for every node to report its layout: ask again".into()
         }
-        ChangeError::TakenBack => "the wish was taken back, or another one goes first".into(),
+        ChangeError::TakenBack => "the request was cancelled, or another one goes first".into(),
     }
 }

@@ -310,7 +310,7 @@ fn log_event(observation: &Observed, lines: &mut Vec<String>) {
         }
         // Most exchanges find no differences and are not logged.
         Event::ExchangeEnded { with, stats, .. } if stats.differing > 0 => format!(
-            "node {node} compares with {}: differing buckets {}, cells received {}, sent {}",
+            "node {node} compares with {}: differing buckets {}, records received {}, sent {}",
             with.0, stats.differing, stats.received, stats.sent
         ),
         _ => return,
