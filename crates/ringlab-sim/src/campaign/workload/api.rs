@@ -1,6 +1,6 @@
 //! Calls of the key-value API, on keys of their own, and the records of what they returned.
 //!
-//! A [`Server`] carries them out by the rules of [`ringlab_core::store::api`], as one process that holds
+//! A [`Server`] carries them out by the rules of the core's `store::api`, as one process that holds
 //! all nodes does.
 
 mod hooks;

@@ -1,5 +1,5 @@
 //! Serves the calls of an application under test, in the place of the HTTP server and by the same
-//! rules, those of [`ringlab_core::store::api`].
+//! rules, those of the core's `store::api`.
 //!
 //! A call travels to the server, its operations go to their coordinators, and the response travels
 //! back. A coordinator answers by its deadline unless it crashes, which fails its operations. So every
