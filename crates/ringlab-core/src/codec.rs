@@ -115,7 +115,7 @@ impl<'a> Reader<'a> {
     ///
     /// Returns [`Malformed`] if fewer than eight bytes remain.
     #[inline]
-    pub(crate) fn fixed_u64(&mut self) -> Result<u64, Malformed> {
+    pub fn fixed_u64(&mut self) -> Result<u64, Malformed> {
         let (word, rest) = self.rest.split_first_chunk().ok_or(Malformed)?;
         self.rest = rest;
         Ok(u64::from_le_bytes(*word))
@@ -124,7 +124,7 @@ impl<'a> Reader<'a> {
     /// Returns the unread input.
     #[must_use]
     #[inline]
-    pub(crate) const fn rest(&self) -> &'a [u8] {
+    pub const fn rest(&self) -> &'a [u8] {
         self.rest
     }
 

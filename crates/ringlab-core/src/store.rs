@@ -26,8 +26,11 @@ pub(crate) mod sequencer;
 pub(crate) mod api;
 pub(crate) mod supervision;
 pub(crate) mod offline;
+// The attribute `doc(hidden)` exempts what `internal` exports from the lints on public documentation.
+#[doc(hidden)]
 pub(crate) mod text;
 #[cfg(feature = "serde")]
+#[doc(hidden)]
 pub(crate) mod backup;
 
 pub use self::api::ApiError;

@@ -8,7 +8,9 @@ pub(crate) mod durations;
 use std::ops::{Add, AddAssign, Sub};
 use std::time::Duration;
 
-pub(crate) use self::durations::{doubled, micros};
+#[cfg(feature = "store")]
+pub(crate) use self::durations::doubled;
+pub(crate) use self::durations::micros;
 
 /// A point in time, in microseconds since an origin chosen by the caller.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]

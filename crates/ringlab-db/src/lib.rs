@@ -1,7 +1,7 @@
 //! Ringlab's replicated key-value store on real disks, inside an async program.
 //!
 //! A [`Database`] runs several nodes of [`ringlab_core`], each on its own thread and directory. It passes
-//! each call to a [coordinator](ringlab_core::store::coordinator), which finds the key's replicas on the
+//! each call to a coordinator, which finds the key's replicas on the
 //! [ring](ringlab_core::ring::Ring). It opens no socket, and works on any executor. Its options, results
 //! and errors are in [`kv`]:
 //!

@@ -126,7 +126,7 @@ impl<T: Ord> SortedSet<T> {
 
     /// Returns whether every value of `other` is in this set.
     #[must_use]
-    pub(crate) fn is_superset(&self, other: &Self) -> bool {
+    pub fn is_superset(&self, other: &Self) -> bool {
         other.is_subset(self)
     }
 

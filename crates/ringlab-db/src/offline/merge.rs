@@ -16,6 +16,10 @@ use crate::{Error, clock};
 const SKIPPED_KEYS_NAMED_MAX: u64 = 10;
 
 /// Like [`export`](super::export), with messages that advise the flags of the `ringlab` command.
+///
+/// # Errors
+///
+/// Fails as that function does.
 pub fn export_for_command(
     options: &Options,
     out: impl Write,

@@ -25,6 +25,10 @@ pub fn mark_restored(directory: &Path) -> Result<Vec<PathBuf>, Error> {
 }
 
 /// Like [`mark_restored`], with errors that advise the flags of the `ringlab` command.
+///
+/// # Errors
+///
+/// Fails as that function does.
 pub fn mark_restored_for_command(directory: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut nodes = StoppedNode::find(directory)?;
     nodes.retain(|node| !node.is_removed && node.path.is_dir());

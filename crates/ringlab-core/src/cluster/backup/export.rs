@@ -13,6 +13,7 @@ pub struct Export {
     keys: u64,
 }
 
+#[doc(hidden)]
 impl Export {
     /// Starts an export of the keys with `prefix`.
     pub fn new(prefix: &[u8], options: ReadOptions) -> Result<Self> {

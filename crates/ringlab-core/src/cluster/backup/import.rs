@@ -18,6 +18,7 @@ pub struct Import {
     imported: Imported,
 }
 
+#[doc(hidden)]
 impl Import {
     /// How much of a backup to push at a time. The reader copies what it is given.
     pub(crate) const CHUNK_BYTES: usize = 16 << 10;

@@ -145,7 +145,7 @@ impl NodePair {
             .versioned_settings()
             .next((from, 0), &values)
             .unwrap();
-        let message = Message::Settings(SettingsMessage::Update(Box::new(adopted.into())));
+        let message = Message::Settings(SettingsMessage::Update(Box::new(adopted)));
         self.handle(
             node,
             Input::Message {

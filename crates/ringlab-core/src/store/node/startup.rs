@@ -199,7 +199,7 @@ impl<D: Disk> Node<D> {
     ///
     /// # Errors
     ///
-    /// Returns [`OpenError::Store`] if a write fails. Part of the data may have been stored.
+    /// Fails if a write fails. Part of the data may have been stored.
     pub fn preload<'a>(
         &mut self,
         rows: Option<(&Arc<Keyspace>, &RangeSet)>,

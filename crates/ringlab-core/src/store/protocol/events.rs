@@ -194,7 +194,7 @@ pub enum Event {
     RangesLost {
         /// The layout version that reassigns the ranges.
         version: u64,
-        /// The first [`LOST_RANGES_REPORTED_MAX`] ranges that lost every owner.
+        /// The first `LOST_RANGES_REPORTED_MAX` ranges that lost every owner.
         ranges: Vec<TokenRange>,
         /// The share of the ring that lost every owner, in parts per million.
         millionths: u64,

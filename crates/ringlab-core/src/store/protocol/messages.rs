@@ -218,7 +218,7 @@ pub enum Message {
         is_waiting: bool,
         /// The epoch of the sender's settings.
         epoch: Epoch,
-        /// Peer status updates, at most [`UPDATES_PER_MESSAGE_MAX`](crate::store::gossip::UPDATES_PER_MESSAGE_MAX).
+        /// Peer status updates, at most `UPDATES_PER_MESSAGE_MAX`.
         updates: Vec<GossipUpdate>,
     },
     /// A message of the settings broadcast.

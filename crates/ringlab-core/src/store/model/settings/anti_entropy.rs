@@ -60,7 +60,7 @@ impl AntiEntropy {
     ///
     /// # Errors
     ///
-    /// Returns an [`AntiEntropySettingsError`] if either value is invalid.
+    /// Fails if either value is invalid.
     pub fn new(interval: Duration, buckets: u32) -> Result<Self, AntiEntropySettingsError> {
         if !(EXCHANGE_INTERVAL_MIN..=EXCHANGE_INTERVAL_MAX).contains(&interval) {
             return Err(AntiEntropySettingsError::ExchangeInterval(interval));
@@ -69,7 +69,7 @@ impl AntiEntropy {
         Ok(Self { interval, buckets })
     }
 
-    /// The defaults: [`EXCHANGE_INTERVAL`] and [`BUCKETS`].
+    /// The defaults: [`EXCHANGE_INTERVAL`] and 1,024 buckets.
     pub const DEFAULT: Self = Self {
         interval: EXCHANGE_INTERVAL,
         buckets: BucketCount {

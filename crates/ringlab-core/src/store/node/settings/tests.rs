@@ -298,7 +298,7 @@ fn rejects_invalid_settings_from_peer() {
         },
         settings,
     };
-    let message = Message::Settings(SettingsMessage::Update(Box::new(adopted.into())));
+    let message = Message::Settings(SettingsMessage::Update(Box::new(adopted)));
     let effects = handle(
         &mut node,
         Input::Message {

@@ -135,7 +135,7 @@ fn trees_built_under_writes_find_exactly_the_difference() {
     let enabled = cluster.nodes[0]
         .versioned_settings()
         .next((NodeId(0), 0), &values);
-    let adopt = Message::Settings(SettingsMessage::Update(Box::new(enabled.unwrap().into())));
+    let adopt = Message::Settings(SettingsMessage::Update(Box::new(enabled.unwrap())));
     cluster.handle(0, from(1, adopt.clone()));
     cluster.handle(1, from(0, adopt));
     cluster.store(1, key(KEYS), record(1));

@@ -6,7 +6,7 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::Stage;
 
-/// A message of the [tombstone GC](crate::store::tombstone_gc) protocol.
+/// A message of the tombstone GC protocol.
 #[derive(Clone, Debug)]
 #[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub enum TombstoneGcMessage {
@@ -17,7 +17,7 @@ pub enum TombstoneGcMessage {
         /// The sender's membership stage.
         stage: Stage,
         /// Keys with their tombstones: at most
-        /// [`TOMBSTONES_PER_CHECK_MAX`](crate::store::tombstone_gc::TOMBSTONES_PER_CHECK_MAX).
+        /// `TOMBSTONES_PER_CHECK_MAX`.
         tombstones: Arc<[(Key, Siblings)]>,
     },
     /// The response to `Check`, listing the keys for which the sender has no other version in memory

@@ -63,7 +63,7 @@ fn entries() -> Vec<Entry> {
     };
     vec![
         Entry::Layout(6, placement),
-        Entry::Settings(versioned.into()),
+        Entry::Settings(versioned),
         Entry::Hint(hint_key(1), hint.clone()),
         Entry::Hint(hint_key(2), hint),
         Entry::Announced(Announced {
