@@ -16,7 +16,7 @@ pub struct Malformed;
 /// ```
 /// # use ringlab_core as ringlab;
 /// let mut out = Vec::new();
-/// ringlab::internal::codec::write_varint(&mut out, 300);
+/// ringlab::codec::write_varint(&mut out, 300);
 /// assert_eq!(out, [0x80 | 44, 2], "44 + 2 * 128");
 /// ```
 pub fn write_varint(out: &mut Vec<u8>, mut number: u64) {
@@ -37,7 +37,7 @@ pub fn write_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
 ///
 /// ```
 /// # use ringlab_core as ringlab;
-/// use ringlab::internal::codec::{Malformed, Reader, write_bytes, write_varint};
+/// use ringlab::codec::{Malformed, Reader, write_bytes, write_varint};
 /// let mut out = Vec::new();
 /// write_varint(&mut out, 300);
 /// write_bytes(&mut out, b"left-pad");

@@ -39,11 +39,6 @@ pub mod cluster {
     pub use crate::cluster::plain::Record;
 }
 
-/// Varints and length-prefixed bytes.
-pub mod codec {
-    pub use crate::codec::{Malformed, Reader, write_bytes, write_varint};
-}
-
 /// The tests that every storage engine must pass.
 #[cfg(all(any(test, feature = "testing"), feature = "store"))]
 pub mod conformance {
@@ -89,7 +84,6 @@ pub mod model {
     pub use crate::store::model::settings::change::{Epoch, VersionedSettings};
     pub use crate::store::model::settings::unit::Unit;
     pub use crate::store::model::version::context::ContextError;
-    pub use crate::store::model::version::vector::{Actor, Dot};
 }
 
 /// A node's state, and the limits of its parts.
@@ -124,9 +118,9 @@ pub mod protocol {
     pub use crate::store::protocol::events::{
         ExchangeEnd, ExchangeRefusal, ExchangeStats, NodeState, Phase,
     };
-    pub use crate::store::protocol::layout::change::{Change, ChangeError};
+    pub use crate::store::protocol::layout::change::ChangeError;
     pub use crate::store::protocol::layout::placement::Placement;
-    pub use crate::store::protocol::layout::progress::{Lead, Stage, Step};
+    pub use crate::store::protocol::layout::progress::{Lead, Stage};
     pub use crate::store::protocol::messages::{
         AntiEntropyMessage, MembershipMessage, Message, Probe, SettingsMessage, TombstoneGcMessage,
     };
@@ -151,7 +145,6 @@ pub mod storage {
     pub use crate::store::storage::batch::Batch;
     pub use crate::store::storage::engine::{StorageEngine, Work};
     pub use crate::store::storage::lsm::{CACHE_BYTES, Lsm, LsmError, LsmSettings, Task};
-    pub use crate::store::storage::ranges::RangeSet;
 }
 
 /// A cluster's health, and the commands that change it.

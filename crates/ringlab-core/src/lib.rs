@@ -8,7 +8,7 @@ pub mod kv;
 pub mod store;
 pub mod ring;
 pub mod keyspace;
-mod codec;
+pub mod codec;
 mod sorted;
 pub mod time;
 #[doc(hidden)]

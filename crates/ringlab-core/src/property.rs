@@ -15,7 +15,7 @@ const SEED_VARIABLE: &str = "RINGLAB_SEED";
 /// ```
 /// # use ringlab_core as ringlab;
 /// use proptest::prelude::*;
-/// use ringlab::internal::codec::{Reader, write_varint};
+/// use ringlab::codec::{Reader, write_varint};
 /// ringlab::internal::property::holds("codec::varints_round_trip", 100, any::<u64>(), |number| {
 ///     let mut out = Vec::new();
 ///     write_varint(&mut out, number);

@@ -4,13 +4,14 @@
 
 use std::sync::Arc;
 
-use ringlab_core::internal::protocol::{Change, Lead, Placement, Stage};
-use ringlab_core::internal::storage::RangeSet;
+use ringlab_core::internal::protocol::{Lead, Placement, Stage};
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::SettingsChange;
 use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::layout::Change;
+use ringlab_core::store::storage::RangeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::Contact;

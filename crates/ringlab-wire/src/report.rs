@@ -8,11 +8,11 @@ use std::time::Duration;
 use ringlab_core::internal::model::VersionedSettings;
 use ringlab_core::internal::node::{DiskUsage, RepairStatus};
 use ringlab_core::internal::protocol::NodeState;
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::internal::supervision::{Counters, NodeReport};
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::protocol::layout::Layout;
+use ringlab_core::store::storage::RangeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::Contact;

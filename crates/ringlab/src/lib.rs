@@ -74,7 +74,7 @@ pub use ringlab_core::{
 
 // Inlining a module of another crate would give each of its items a page for every path to it.
 #[doc(no_inline)]
-pub use ringlab_core::{cluster, keyspace, ring, store, time};
+pub use ringlab_core::{cluster, codec, keyspace, ring, store, time};
 #[doc(no_inline)]
 pub use ringlab_plan::{placement, plan};
 

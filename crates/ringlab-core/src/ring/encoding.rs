@@ -29,7 +29,7 @@ impl Ring {
     /// ```
     /// # use ringlab_core as ringlab;
     /// use ringlab::HashRing;
-    /// use ringlab::internal::codec::Reader;
+    /// use ringlab::codec::Reader;
     /// use ringlab::ring::Ring;
     /// let ring = HashRing::builder().nodes(["amber", "birch"]).build()?;
     /// let mut bytes = Vec::new();

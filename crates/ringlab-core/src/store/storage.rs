@@ -17,7 +17,7 @@ mod load;
 pub(crate) mod lsm;
 mod memory;
 mod preloaded;
-pub(crate) mod ranges;
+mod ranges;
 mod release;
 mod scan;
 mod tombstones;
@@ -45,7 +45,7 @@ pub(crate) use lsm::{
     is_engine_file, space,
 };
 pub(crate) use memory::MemoryEngine;
-pub(crate) use ranges::RangeSet;
+pub use ranges::RangeSet;
 pub(crate) use scan::{PAGE_BYTES, SLICE_BYTES};
 pub(crate) use tombstones::TombstoneScan;
 pub(crate) use tombstones::Tombstones;

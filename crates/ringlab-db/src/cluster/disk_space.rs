@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
-use ringlab_core::internal::protocol::Change;
 use ringlab_core::internal::supervision::{SharedDisk, SpaceEstimate};
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::layout::Change;
 
 use super::node_dir::NodeDir;
 use super::{Cluster, View};

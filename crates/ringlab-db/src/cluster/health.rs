@@ -2,8 +2,8 @@
 
 use ringlab_core::internal::node::Health;
 use ringlab_core::internal::protocol::NodeState;
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::ring::TokenRange;
+use ringlab_core::store::storage::RangeSet;
 
 use super::view::share;
 use super::{Cluster, View};

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab_core::internal::protocol::{Change, ChangeError, Placement, Step};
+use ringlab_core::internal::protocol::{ChangeError, Placement};
 use ringlab_core::internal::supervision::Submission;
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::layout::{Change, Step};
 use ringlab_core::store::{AdminCommand, Input};
 use ringlab_wire::{AdminRequest, ChangeRequest, Response};
 

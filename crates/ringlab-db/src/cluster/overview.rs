@@ -2,9 +2,9 @@
 
 use ringlab_client::RingOverview;
 use ringlab_core::internal::api::{Quorum, Scan};
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::ring::TokenRange;
 use ringlab_core::ring::hash::Token;
+use ringlab_core::store::storage::RangeSet;
 
 use super::{Cluster, plan};
 use crate::api_error::ApiResult;

@@ -1,9 +1,8 @@
 //! Turns an operator's edit into a request for the core, and describes the resulting plan.
 
 use ringlab_client::{NewNode, NodeUpdate, Plan, Progress, Transfer};
-use ringlab_core::internal::protocol::Change;
 use ringlab_core::ring::{NodeId, NodeSpec, Ring, RingError, Weight, Zone};
-use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::protocol::layout::{Change, MembershipChange};
 use serde::{Deserialize, Serialize};
 
 use super::view::share;

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use ringlab_client::{SettingEntry, SettingList};
 use ringlab_core::internal::model::Unit;
-use ringlab_core::internal::protocol::{Change, ChangeError, Placement};
+use ringlab_core::internal::protocol::{ChangeError, Placement};
 use ringlab_core::store::AdminCommand;
 use ringlab_core::store::model::settings::{Setting, SettingError, Settings, SettingsChange};
-use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::protocol::layout::{Change, MembershipChange};
 use ringlab_wire::{AdminRequest, Response};
 
 use super::{Cluster, Progress};

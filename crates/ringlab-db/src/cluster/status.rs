@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use ringlab_client::{ChangeStatus, NodeCondition, NodeRelease, NodeStatus, RepairStatus, Status};
-use ringlab_core::internal::protocol::{Change, NodeState, Step};
+use ringlab_core::internal::protocol::NodeState;
 use ringlab_core::internal::supervision::{Counters, NodeReport, Problem};
 use ringlab_core::ring::{NodeId, NodeSpec};
+use ringlab_core::store::protocol::layout::{Change, Step};
 
 use super::node_dir::NodeDir;
 use super::view::{owners, share};

@@ -5,12 +5,12 @@ use std::ops::{Deref, DerefMut};
 
 use ringlab_core::internal::node::{Health, held_ranges};
 use ringlab_core::internal::protocol::Placement;
-use ringlab_core::internal::storage::RangeSet;
 pub(super) use ringlab_core::internal::supervision::no_node;
 use ringlab_core::internal::supervision::{ClusterState, NodeReport};
 use ringlab_core::ring::{NodeId, TokenRange};
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::protocol::layout::Layout;
+use ringlab_core::store::storage::RangeSet;
 
 /// The core's [`ClusterState`], with the settings and figures that only the server's reports have.
 pub(super) struct View(ClusterState);

@@ -4,10 +4,9 @@ use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::time::{Duration, Instant};
 
 use ringlab_core::internal::model::Health;
-use ringlab_core::internal::protocol::Step;
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::internal::supervision::NodeReport;
-use ringlab_core::store::protocol::layout::Layout;
+use ringlab_core::store::protocol::layout::{Layout, Step};
+use ringlab_core::store::storage::RangeSet;
 use ringlab_core::store::{Event, Outcome, Refusal};
 use ringlab_wire::LEVEL;
 

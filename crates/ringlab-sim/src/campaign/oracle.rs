@@ -9,10 +9,9 @@ mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ringlab_core::internal::model::Dot;
 use ringlab_core::internal::protocol::{Command, Record, RequestKind};
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::model::version::{Dot, Siblings};
 use ringlab_core::store::{Answer, Event, Outcome, RequestId};
 use ringlab_core::time::Instant;
 

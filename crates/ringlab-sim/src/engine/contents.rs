@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 use std::ops::Bound::{Excluded, Included, Unbounded};
 use std::sync::Arc;
 
-use ringlab_core::internal::model::Dot;
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::keyspace::{Keyspace, Load};
 use ringlab_core::ring::TokenRange;
 use ringlab_core::ring::hash::{Token, token};
 use ringlab_core::store::model::pair::{Key, Value};
-use ringlab_core::store::model::version::{Siblings, VersionVector};
+use ringlab_core::store::model::version::{Dot, Siblings, VersionVector};
+use ringlab_core::store::storage::RangeSet;
 
 use super::discrepancies::Discrepancy;
 use super::loss::Losses;

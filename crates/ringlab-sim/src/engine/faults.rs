@@ -4,10 +4,10 @@ use ringlab_core::internal::model::Health;
 use ringlab_core::internal::node::NodeHealth;
 use ringlab_core::internal::protocol::ExchangeEnd;
 use ringlab_core::internal::sorted::{SortedMap, SortedSet};
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::settings::Setting;
+use ringlab_core::store::storage::RangeSet;
 
 use super::{COORDINATOR, Engine};
 use crate::engine::protocol::{CommandError, Condition, Fault};

@@ -1,9 +1,9 @@
 //! Looks up the ranges, owners and hottest keys of a token or node.
 
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::ring::{NodeId, Replication, Ring, TokenRange};
+use ringlab_core::store::storage::RangeSet;
 
 use super::contents::Contents;
 use crate::engine::protocol::{Inspect, Inspection, KEYS_SHOWN_MAX, KeyLoad, TOKENS_SHOWN_MAX};

@@ -2,14 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use ringlab_core::internal::model::Dot;
 use ringlab_core::internal::sorted;
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::ring::{NodeId, NodeSpec, TokenRange};
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::model::version::{Dot, Siblings};
+use ringlab_core::store::storage::RangeSet;
 
 use super::Engine;
 use super::contents::{Contents, Written};

@@ -3,10 +3,10 @@
 use ringlab_core::internal::model::QuorumConfig;
 use ringlab_core::internal::sorted;
 use ringlab_core::internal::sorted::SortedMap;
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::movement::{Movement, Transfer, exchanges};
 use ringlab_core::ring::{NodeId, Ring, TokenRange};
+use ringlab_core::store::storage::RangeSet;
 use ringlab_core::time::Instant;
 
 use super::contents::Contents;

@@ -2,10 +2,9 @@
 
 use std::sync::Arc;
 
-use ringlab_core::internal::protocol::Step;
 use ringlab_core::store::model::settings;
 use ringlab_core::store::model::settings::Setting;
-use ringlab_core::store::protocol::layout::Layout;
+use ringlab_core::store::protocol::layout::{Layout, Step};
 
 use super::checkpoint::{Checkpoint, Data};
 use super::membership::{has_layout_setting, undo_action};

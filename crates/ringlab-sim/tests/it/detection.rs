@@ -9,10 +9,10 @@ use std::time::Duration;
 
 use ringlab_core::internal::model::Health;
 use ringlab_core::internal::protocol::{Stage, TimerId};
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::Event;
 use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::storage::RangeSet;
 
 use crate::harness::{Bug, InjectedBug, Invariant, Setup, TestCluster, for_each_seed};
 

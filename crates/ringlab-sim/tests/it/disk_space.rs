@@ -5,12 +5,11 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab_core::internal::protocol::Change;
 use ringlab_core::internal::supervision::{SharedDisk, SpaceEstimate};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Value;
 use ringlab_core::store::model::settings::{AntiEntropy, Setting, Strictness};
-use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::protocol::layout::{Change, MembershipChange};
 use ringlab_core::store::storage::disk::Disk;
 use ringlab_core::store::{Event, Outcome, Request};
 use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};

@@ -5,11 +5,11 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab_core::internal::model::Dot;
 use ringlab_core::internal::protocol::TimerId;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::{AntiEntropy, Setting, Strictness};
+use ringlab_core::store::model::version::Dot;
 use ringlab_core::store::protocol::layout::MembershipChange;
 use ringlab_core::store::storage::disk::Disk;
 use ringlab_core::store::{Event, Outcome, Request};

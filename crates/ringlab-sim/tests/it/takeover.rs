@@ -6,10 +6,10 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::cell::Cell;
 use std::time::Duration;
 
-use ringlab_core::internal::protocol::{ChangeError, NodeState, Stage, Step};
+use ringlab_core::internal::protocol::{ChangeError, NodeState, Stage};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::Event;
-use ringlab_core::store::protocol::layout::{Layout, MembershipChange};
+use ringlab_core::store::protocol::layout::{Layout, MembershipChange, Step};
 
 use crate::harness::{Node, RARE_LOSS, Setup, TestCluster, for_each_seed, replayed_seed};
 

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use ringlab_core::HashRing;
 use ringlab_core::internal::merkle::Scope;
-use ringlab_core::internal::model::{Actor, BucketCount, Dot, Epoch, GossipUpdate, Health, Status};
+use ringlab_core::internal::model::{BucketCount, Epoch, GossipUpdate, Health, Status};
 use ringlab_core::internal::protocol::{
-    AntiEntropyMessage, Change, ChangeError, Difference, ExchangeHeader, ExchangeRefusal, HintId,
-    Lead, MembershipMessage, Message, NewVersion, NodeState, Placement, Probe, SettingsMessage,
-    Stage, Step, TombstoneGcMessage,
+    AntiEntropyMessage, ChangeError, Difference, ExchangeHeader, ExchangeRefusal, HintId, Lead,
+    MembershipMessage, Message, NewVersion, NodeState, Placement, Probe, SettingsMessage, Stage,
+    TombstoneGcMessage,
 };
-use ringlab_core::internal::storage::{Batch, RangeSet};
+use ringlab_core::internal::storage::Batch;
 use ringlab_core::internal::supervision::{Counters, NodeReport};
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::hash::Token;
@@ -19,8 +19,9 @@ use ringlab_core::ring::{NodeId, TokenRange};
 use ringlab_core::store::RequestId;
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::settings::{Merge, Setting, Settings};
-use ringlab_core::store::model::version::{Siblings, VersionVector};
-use ringlab_core::store::protocol::layout::{Layout, MembershipChange};
+use ringlab_core::store::model::version::{Actor, Dot, Siblings, VersionVector};
+use ringlab_core::store::protocol::layout::{Change, Layout, MembershipChange, Step};
+use ringlab_core::store::storage::RangeSet;
 use ringlab_wire::*;
 
 const NODE: NodeId = NodeId(1);

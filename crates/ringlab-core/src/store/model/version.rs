@@ -20,7 +20,7 @@ pub(crate) mod context;
 mod expiry;
 mod fencing;
 mod renewal;
-pub(crate) mod vector;
+mod vector;
 
 use std::sync::Arc;
 
@@ -31,8 +31,7 @@ pub(crate) use self::context::ContextError;
 pub(crate) use self::fencing::FencingToken;
 pub(crate) use self::fencing::{Fencing, Seal};
 pub(crate) use self::vector::HINT_SINCE_MIN;
-pub use self::vector::VersionVector;
-pub(crate) use self::vector::{Actor, Dot};
+pub use self::vector::{Actor, Dot, VersionVector};
 
 /// An immutable version of a key, created by one write.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -54,8 +53,7 @@ pub struct Version {
 /// # use ringlab_core as ringlab;
 /// use ringlab::store::model::pair::Value;
 /// use ringlab::ring::NodeId;
-/// use ringlab::internal::model::{Actor, Dot};
-/// use ringlab::store::model::version::{Siblings, VersionVector};
+/// use ringlab::store::model::version::{Actor, Dot, Siblings, VersionVector};
 /// let dot = |node| Dot { actor: Actor { node: NodeId(node), since: 1 }, counter: 1 };
 /// let (one, other) = (Value::new(b"one")?, Value::new(b"other")?);
 ///

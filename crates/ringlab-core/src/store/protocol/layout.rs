@@ -70,10 +70,11 @@ use crate::ring::{NodeId, Ring};
 use crate::sorted::SortedSet;
 use crate::store::model::quorum::QuorumConfig;
 
-pub use self::change::MembershipChange;
-pub(crate) use self::change::{Change, ChangeError, PossibleDataLoss};
+pub use self::change::{Change, MembershipChange};
+pub(crate) use self::change::{ChangeError, PossibleDataLoss};
 pub(crate) use self::placement::Placement;
-pub(crate) use self::progress::{Lead, Stage, Step};
+pub use self::progress::Step;
+pub(crate) use self::progress::{Lead, Stage};
 
 /// One node's view of the membership: the last settled placement and any change in progress.
 ///
@@ -82,8 +83,7 @@ pub(crate) use self::progress::{Lead, Stage, Step};
 /// use ringlab::HashRing;
 /// use ringlab::ring::NodeId;
 /// use ringlab::store::model::settings::Settings;
-/// use ringlab::internal::protocol::{Change, Step};
-/// use ringlab::store::protocol::layout::{Layout, MembershipChange};
+/// use ringlab::store::protocol::layout::{Change, Layout, MembershipChange, Step};
 ///
 /// let ring = HashRing::builder().nodes(["amber", "birch", "cedar"]).build()?.ring().clone();
 /// let mut layout = Layout::settled(1, ring.into(), Settings::DEFAULT.quorum_config());

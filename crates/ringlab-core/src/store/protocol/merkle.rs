@@ -64,10 +64,8 @@ pub enum ScopeMismatch {
 /// use ringlab::ring::TokenRange;
 /// use ringlab::ring::hash::Token;
 /// use ringlab::internal::model::BucketCount;
-/// use ringlab::internal::storage::RangeSet;
-/// use ringlab::store::storage::Storage;
-/// use ringlab::internal::model::Dot;
-/// use ringlab::store::model::version::{Siblings, VersionVector};
+/// use ringlab::store::storage::{RangeSet, Storage};
+/// use ringlab::store::model::version::{Dot, Siblings, VersionVector};
 ///
 /// let everything = RangeSet::from(TokenRange::whole(Token(0)));
 /// let (many, few) = (BucketCount::new(64)?, BucketCount::new(32)?);

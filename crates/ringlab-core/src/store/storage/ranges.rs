@@ -13,7 +13,7 @@ use crate::sorted;
 /// # use ringlab_core as ringlab;
 /// use ringlab::ring::hash::Token;
 /// use ringlab::ring::TokenRange;
-/// use ringlab::internal::storage::RangeSet;
+/// use ringlab::store::storage::RangeSet;
 /// let range = |after, to| TokenRange { after: Token(after), to: Token(to) };
 /// let set = RangeSet::from_iter([range(10, 20), range(u64::MAX - 5, 3), range(20, 30)]);
 /// assert!(set.contains(Token(0)) && set.contains(Token(30)) && !set.contains(Token(10)));

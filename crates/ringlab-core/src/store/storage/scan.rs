@@ -25,7 +25,7 @@ impl<C: StorageEngine> Storage<C> {
     /// ```
     /// # use ringlab_core as ringlab;
     /// use ringlab::store::model::{pair::{Key, Value}, version::Siblings};
-    /// use ringlab::internal::storage::RangeSet;
+    /// use ringlab::store::storage::RangeSet;
     /// use ringlab::store::storage::Storage;
     ///
     /// let mut storage = Storage::default();

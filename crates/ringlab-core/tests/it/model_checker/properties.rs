@@ -1,7 +1,6 @@
 //! The predicates that the model checker evaluates in each reachable state.
 
-use ringlab_core::internal::model::Dot;
-use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::model::version::{Dot, Siblings};
 
 use super::state::{Read, System, Write};
 

@@ -6,12 +6,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab_core::internal::model::Dot;
 use ringlab_core::internal::protocol::TimerId;
 use ringlab_core::ring::{NodeId, NodeSpec, Replication, Ring, Spread, Weight, Zone};
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::settings::Settings;
-use ringlab_core::store::model::version::{ClusterId, Siblings, VersionVector};
+use ringlab_core::store::model::version::{ClusterId, Dot, Siblings, VersionVector};
 use ringlab_core::store::node::{Node, NodeResources, StartOptions};
 use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::store::storage::disk::MemoryDisk;

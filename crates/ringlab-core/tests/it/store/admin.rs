@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab_core::internal::protocol::{ChangeError, Step};
+use ringlab_core::internal::protocol::ChangeError;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::settings::Setting;
-use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::protocol::layout::{MembershipChange, Step};
 use ringlab_core::store::{AdminCommand, AdminError};
 
 use super::cluster::Cluster;

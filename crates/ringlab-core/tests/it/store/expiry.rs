@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
-use ringlab_core::internal::model::Dot;
 use ringlab_core::store::model::pair::Value;
 use ringlab_core::store::model::settings::Setting;
-use ringlab_core::store::model::version::{Siblings, VersionVector};
+use ringlab_core::store::model::version::{Dot, Siblings, VersionVector};
 use ringlab_core::store::{AdminCommand, Request};
 
 use super::cluster::{Cluster, key, put};

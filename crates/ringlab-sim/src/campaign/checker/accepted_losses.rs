@@ -1,7 +1,7 @@
 //! The losses that the status named and the operator accepted, which excuse missing writes (D5).
 
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::ring::hash::Token;
+use ringlab_core::store::storage::RangeSet;
 use ringlab_core::time::Instant;
 
 /// Ranges, each with the time before which its writes may be lost.

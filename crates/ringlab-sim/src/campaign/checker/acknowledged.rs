@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ringlab_core::internal::protocol::{AppendId, Placement, Record, Step};
+use ringlab_core::internal::protocol::{AppendId, Placement, Record};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::layout::Layout;
+use ringlab_core::store::protocol::layout::{Layout, Step};
 use ringlab_core::store::{Event, Outcome, Refusal, RequestId};
 
 use super::{Check, CheckContext, Invariant, Violations};

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use ringlab_core::internal::model::Dot;
 use ringlab_core::internal::protocol::Record;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::model::version::{Dot, Siblings};
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::world::cluster::{Node, Observed};

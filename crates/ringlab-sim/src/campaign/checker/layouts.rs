@@ -4,12 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use ringlab_core::internal::protocol::{
-    Change, MembershipMessage, Message, NodeState, Stage, Step,
-};
+use ringlab_core::internal::protocol::{MembershipMessage, Message, NodeState, Stage};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::Event;
-use ringlab_core::store::protocol::layout::Layout;
+use ringlab_core::store::protocol::layout::{Change, Layout, Step};
 
 use super::{Check, CheckContext, Exception, Invariant, Violations};
 use crate::world::cluster::{Node, Observed};

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::world::cluster::Node;
 use ringlab_core::internal::node::held_ranges;
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::storage::RangeSet;
 
 use super::{Check, CheckContext, Invariant, Violations};
 

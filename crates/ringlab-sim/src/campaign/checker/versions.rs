@@ -7,10 +7,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ringlab_core::internal::model::Dot;
 use ringlab_core::internal::protocol::Command;
 use ringlab_core::store::model::pair::{Key, Value};
-use ringlab_core::store::model::version::{Siblings, Version};
+use ringlab_core::store::model::version::{Dot, Siblings, Version};
 use ringlab_core::store::{Event, Outcome, Request, RequestId};
 use ringlab_core::time::Instant;
 

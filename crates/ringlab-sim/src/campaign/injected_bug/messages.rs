@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use ringlab_core::internal::model::{GossipUpdate, Health};
 use ringlab_core::internal::protocol::{
-    AntiEntropyMessage, Lead, MembershipMessage, Message, Stage, Step, TombstoneGcMessage,
+    AntiEntropyMessage, Lead, MembershipMessage, Message, Stage, TombstoneGcMessage,
 };
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::version::{Siblings, VersionVector};
-use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::protocol::layout::{MembershipChange, Step};
 
 use super::{InjectedBug, Tampered};
 

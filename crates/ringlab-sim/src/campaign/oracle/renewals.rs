@@ -3,9 +3,8 @@
 //! A renewal's *origins* are the writes that first stored its value. It ends once other writes have
 //! replaced those, even if their writers never saw the renewal.
 
-use ringlab_core::internal::model::Dot;
 use ringlab_core::store::RequestId;
-use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::model::version::{Dot, Siblings};
 
 use super::{KeyHistory, Oracle, Writes};
 

@@ -3,10 +3,9 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab_core::internal::model::Actor;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Value;
-use ringlab_core::store::model::version::VersionVector;
+use ringlab_core::store::model::version::{Actor, VersionVector};
 
 use super::*;
 

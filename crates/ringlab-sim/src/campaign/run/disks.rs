@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use ringlab_core::internal::protocol::{NodeState, Step};
+use ringlab_core::internal::protocol::NodeState;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::Event;
+use ringlab_core::store::protocol::layout::Step;
 use ringlab_core::store::storage::disk::Disk;
 
 use super::Run;

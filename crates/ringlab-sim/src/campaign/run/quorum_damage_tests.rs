@@ -3,10 +3,9 @@
 //! Every case must settle under the status's advice, and report any write that it loses. If the quorums
 //! kept two copies of every write when the damage struck, it must neither lose one nor warn that it has.
 
-use ringlab_core::internal::protocol::Step;
 use ringlab_core::store::AdminCommand;
 use ringlab_core::store::model::settings::{Settings, Strictness};
-use ringlab_core::store::protocol::layout::Layout;
+use ringlab_core::store::protocol::layout::{Layout, Step};
 
 use super::*;
 use crate::campaign::script::Script;

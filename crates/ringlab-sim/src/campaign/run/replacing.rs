@@ -6,8 +6,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ringlab_core::internal::model::Dot;
 use ringlab_core::internal::protocol::Command;
+use ringlab_core::store::model::version::Dot;
 use ringlab_core::store::{Event, Request, RequestId};
 use ringlab_core::time::Instant;
 

@@ -1,8 +1,7 @@
 //! The data that a trial's nodes start with.
 
-use ringlab_core::internal::model::Dot;
 use ringlab_core::store::model::pair::{Key, Value};
-use ringlab_core::store::model::version::{Siblings, VersionVector};
+use ringlab_core::store::model::version::{Dot, Siblings, VersionVector};
 
 use crate::campaign::trial::Trial;
 use crate::campaign::workload::key_name;

@@ -1,8 +1,8 @@
 //! Measures what an event does besides moving primaries.
 
 use ringlab_core::internal::sorted::SortedMap;
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::ring::{NodeId, Ring};
+use ringlab_core::store::storage::RangeSet;
 
 use crate::engine::Engine;
 use crate::engine::contents::Contents;

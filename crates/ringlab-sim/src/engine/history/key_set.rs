@@ -2,9 +2,9 @@
 //! shown as moved.
 
 use ringlab_core::internal::sorted::SortedMap;
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::hash::Token;
+use ringlab_core::store::storage::RangeSet;
 
 use crate::engine::contents::Contents;
 

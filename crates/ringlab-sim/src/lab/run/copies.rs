@@ -3,11 +3,10 @@
 
 use std::collections::VecDeque;
 
-use ringlab_core::internal::model::Dot;
 use ringlab_core::internal::protocol::Record;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::model::version::{Dot, Siblings};
 
 use super::activity::push_bounded;
 use super::tracer::versions;

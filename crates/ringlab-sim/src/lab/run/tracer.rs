@@ -1,9 +1,8 @@
 //! Follows the messages of one request across the network.
 
-use ringlab_core::internal::model::Dot;
 use ringlab_core::internal::protocol::{Message, RequestKind};
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::model::version::{Siblings, Version};
+use ringlab_core::store::model::version::{Dot, Siblings, Version};
 use ringlab_core::store::{Event, Outcome, Refusal, RequestId};
 use ringlab_core::time::Instant;
 

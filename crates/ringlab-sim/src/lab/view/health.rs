@@ -5,9 +5,9 @@ use std::sync::Arc;
 use ringlab_core::internal::node::{Health, NodeHealth};
 use ringlab_core::internal::protocol::Stage;
 use ringlab_core::internal::sorted;
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::ring::{NodeId, Ring};
 use ringlab_core::store::model::settings::Strictness;
+use ringlab_core::store::storage::RangeSet;
 
 use super::members;
 use crate::engine::Engine;

@@ -1,12 +1,13 @@
 //! Short diagram labels for commands, messages and events. Labels contain no Mermaid syntax.
 
-use ringlab_core::internal::model::{Dot, Fallback};
+use ringlab_core::internal::model::Fallback;
 use ringlab_core::internal::protocol::{
-    AntiEntropyMessage, Command, MembershipMessage, Message, Step, TombstoneGcMessage,
+    AntiEntropyMessage, Command, MembershipMessage, Message, TombstoneGcMessage,
 };
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::{Key, Value};
-use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::model::version::{Dot, Siblings};
+use ringlab_core::store::protocol::layout::Step;
 use ringlab_core::store::{Event, Outcome};
 
 pub(super) fn command_label(command: &Command) -> String {

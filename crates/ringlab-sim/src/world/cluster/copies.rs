@@ -1,9 +1,9 @@
 //! Finds the copies that outlive an erased disk, and destroys the preloaded rows that have none.
 
 use ringlab_core::internal::protocol::Message;
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::storage::RangeSet;
 
 use super::batches::messages_in;
 use super::{Cluster, Node, ScheduledEvent};

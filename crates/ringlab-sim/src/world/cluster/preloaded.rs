@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::keyspace::Keyspace;
+use ringlab_core::store::storage::RangeSet;
 
 use super::Node;
 

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::Session;
-use ringlab_core::internal::model::{ContextError, Dot};
+use ringlab_core::internal::model::ContextError;
 use ringlab_core::store::Answer;
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::model::version::{ClusterId, Siblings, VersionVector};
+use ringlab_core::store::model::version::{ClusterId, Dot, Siblings, VersionVector};
 
 /// Maximum number of cached contexts. The least recently used is evicted and re-read on demand.
 pub(super) const CONTEXTS_MAX: usize = 4_096;

@@ -10,11 +10,10 @@ use crate::world::cluster::Observed;
 use crate::world::origin::{steady_cluster, uniform_ring};
 use crate::world::settings::SMALL_SETTINGS;
 
-use ringlab_core::internal::model::{Actor, Dot};
 use ringlab_core::internal::protocol::Command;
 use ringlab_core::store::Answer;
 use ringlab_core::store::model::pair::{Key, Value};
-use ringlab_core::store::model::version::{Siblings, VersionVector};
+use ringlab_core::store::model::version::{Actor, Dot, Siblings, VersionVector};
 
 fn key(number: usize) -> Key {
     Key::new(&number.to_le_bytes()).unwrap()

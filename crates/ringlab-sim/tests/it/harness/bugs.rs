@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use ringlab_core::internal::protocol::{
-    AntiEntropyMessage, Change, MembershipMessage, Message, Stage, Step,
-};
+use ringlab_core::internal::protocol::{AntiEntropyMessage, MembershipMessage, Message, Stage};
 use ringlab_core::internal::sorted::SortedMap;
-use ringlab_core::internal::storage::RangeSet;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::layout::{Change, Step};
+use ringlab_core::store::storage::RangeSet;
 pub(crate) use ringlab_sim::campaign::injected_bug::InjectedBug;
 use ringlab_sim::world::cluster::{Cluster, Node, Tampered};
 

@@ -6,13 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ringlab_core::internal::node::held_ranges;
-use ringlab_core::internal::protocol::{Command, Message, NodeState, Placement, Stage, Step};
+use ringlab_core::internal::protocol::{Command, Message, NodeState, Placement, Stage};
 use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::{Setting, Settings};
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::protocol::layout::Layout;
+use ringlab_core::store::protocol::layout::{Layout, Step};
 use ringlab_core::store::{Event, Outcome, RequestId};
 pub(crate) use ringlab_sim::campaign::checker::Check as Invariant;
 use ringlab_sim::campaign::checker::{self, CheckContext, Clocks, Violations, ownership_violation};

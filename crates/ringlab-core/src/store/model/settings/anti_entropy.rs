@@ -22,10 +22,11 @@ pub(crate) const BUCKETS: u32 = 1 << 10;
 /// ```
 /// # use ringlab_core as ringlab;
 /// use ringlab::store::model::settings::AntiEntropy;
-/// use ringlab::internal::model::{BUCKETS_MAX, EXCHANGE_INTERVAL};
-/// assert!(AntiEntropy::new(EXCHANGE_INTERVAL, 64).is_ok());
-/// assert!(AntiEntropy::new(EXCHANGE_INTERVAL, 63).is_err(), "not a power of two");
-/// assert!(AntiEntropy::new(EXCHANGE_INTERVAL, 2 * BUCKETS_MAX).is_err());
+///
+/// let interval = std::time::Duration::from_secs(5);
+/// assert!(AntiEntropy::new(interval, 64).is_ok());
+/// assert!(AntiEntropy::new(interval, 63).is_err(), "not a power of two");
+/// assert!(AntiEntropy::new(interval, 1 << 30).is_err(), "too many");
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AntiEntropy {

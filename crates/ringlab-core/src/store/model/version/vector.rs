@@ -61,8 +61,7 @@ impl Dot {
 ///
 /// ```
 /// # use ringlab_core as ringlab;
-/// use ringlab::internal::model::Dot;
-/// use ringlab::store::model::version::VersionVector;
+/// use ringlab::store::model::version::{Dot, VersionVector};
 /// let dot = |counter| Dot { counter, ..Dot::PRELOADED };
 /// let mut read = VersionVector::default();
 /// read.include(dot(2));

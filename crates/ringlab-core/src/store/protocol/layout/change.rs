@@ -98,8 +98,8 @@ pub enum ChangeError {
 /// ```
 /// # use ringlab_core as ringlab;
 /// use ringlab::HashRing;
-/// use ringlab::internal::protocol::{Change, Placement};
-/// use ringlab::store::protocol::layout::MembershipChange;
+/// use ringlab::store::protocol::layout::{Change, MembershipChange};
+/// use ringlab::internal::protocol::Placement;
 /// use ringlab::ring::NodeId;
 /// use ringlab::store::model::settings::Settings;
 /// let names = HashRing::builder().nodes(["amber", "birch", "cedar", "dogwood"]).build()?;

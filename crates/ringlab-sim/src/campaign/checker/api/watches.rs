@@ -1,7 +1,7 @@
 //! Checks invariant K4 of `campaign/INVARIANTS.md`: a watch reports only changes, never reports an older
 //! state after a newer one, and eventually reports the key's final state.
 
-use ringlab_core::internal::model::Dot;
+use ringlab_core::store::model::version::Dot;
 
 use super::Checked;
 use crate::campaign::checker::Check;

@@ -5,9 +5,10 @@ use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::time::Duration;
 
 use ringlab_core::internal::api::{Write, Written};
-use ringlab_core::internal::protocol::{Options, Step};
+use ringlab_core::internal::protocol::Options;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::settings::Setting;
+use ringlab_core::store::protocol::layout::Step;
 use ringlab_core::store::{Condition, Request};
 
 use super::*;

@@ -7,10 +7,9 @@ use ringlab_core::internal::api::{
     ApiResult, Arguments, Change, Deployment, Increment, Object, Operation, Precondition, Touch,
     Update, UpdateQueues, Versions,
 };
-use ringlab_core::internal::model::Dot;
 use ringlab_core::internal::protocol::RequestKind;
 use ringlab_core::kv::Code;
-use ringlab_core::store::model::version::{ClusterId, Siblings};
+use ringlab_core::store::model::version::{ClusterId, Dot, Siblings};
 use ringlab_core::store::{Client, Request};
 use ringlab_core::time::Instant;
 

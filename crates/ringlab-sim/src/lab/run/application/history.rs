@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use ringlab_core::internal::api::{ApiResult, Reply};
-use ringlab_core::internal::model::Dot;
 use ringlab_core::internal::{api, sorted};
 use ringlab_core::store::model::pair::Value;
-use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::model::version::{Dot, Siblings};
 use ringlab_core::time::Instant;
 
 use super::encoding::to_simulated_time;
