@@ -19,14 +19,14 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       options: --init --shm-size=2g
     timeout-minutes: ${{ github.event_name == 'schedule' && 180 || 90 }}
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       # The tests install Valkey and Trunk from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
         with:

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use futures_util::future::{join_all, try_join_all};
-use redb::{ReadableDatabase, TableDefinition};
+use redb::{ReadableDatabase, ReadableTable, TableDefinition};
 use ringlab_db::{Config, Database};
 
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;

@@ -22,7 +22,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use rand_chacha::ChaCha8Rng;
-use rand_core::{RngCore, SeedableRng};
+use rand_core::{Rng, SeedableRng};
 use ringlab_core::internal::api::Watch;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;

@@ -12,9 +12,7 @@ use crate::tier::Tier;
 use crate::tools::{self, installing};
 use crate::{files, notices, release};
 
-const MIN_NODE_VERSION: u32 = 20;
-/// The oldest release that is tested. Earlier ones with the same major version are not refused.
-const SUPPORTED_NODE: &str = "20.19";
+const MIN_NODE_VERSION: u32 = 26;
 /// A copy of the lock file from the last install, used to skip redundant installs.
 const INSTALLED: &str = "node_modules/.installed-package-lock.json";
 const PROFILE_VARIABLE: &str = "RINGLAB_NPM_PROFILE";
@@ -34,7 +32,7 @@ pub(crate) fn node(checkout: &Checkout) -> Result<(), Failure> {
     match found.as_deref().map(major) {
         Some(Some(version)) if version >= MIN_NODE_VERSION => Ok(()),
         _ => Err(Failure::Missing(format!(
-            "Node {SUPPORTED_NODE} or newer is needed, {}: install it from nodejs.org or your \
+            "Node {MIN_NODE_VERSION} or newer is needed, {}: install it from nodejs.org or your \
              system's packages",
             found.map_or("none was found".into(), |version| format!(
                 "{version} was found"
@@ -189,7 +187,7 @@ mod tests {
 
     #[test]
     fn parses_major_version() {
-        assert_eq!(major("v20.20.2"), Some(20));
+        assert_eq!(major("v26.15.1"), Some(26));
         assert_eq!(major("v8"), Some(8));
         assert_eq!(major("20.1.0"), None);
         assert_eq!(major(""), None);

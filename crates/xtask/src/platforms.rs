@@ -1,28 +1,26 @@
-//! Release checks for other machines than this one. Their toolchains come from conda-forge.
+//! Release checks for other machines than this one.
 
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::Profile;
 use crate::tally::Tally;
 use crate::tier::Tier;
-use crate::{checks, services};
+use crate::{checks, services, tools};
 
 const MACOS: &str = "aarch64-apple-darwin";
 const WINDOWS: &str = "x86_64-pc-windows-msvc";
 const PORTABLE: [&str; 3] = ["-pringlab-core", "-pringlab-plan", "-pringlab-wire"];
-const RUST: &str = "1.96.0";
-/// The oldest and the newest supported Node, each with a version of npm.
-const NODES: [(&str, &str); 2] = [("20.19", "10"), ("26", "12")];
+/// conda-forge's oldest and newest releases of the supported Node, each with a version of npm.
+const NODES: [(&str, &str); 2] = [("26.1", "11"), ("26", "12")];
 /// The `links` keys of the crates with C code. Overriding their build scripts saves a cross compiler.
 const C_LIBRARIES: [&str; 2] = ["ring_core_0_17_14_", "mimalloc"];
 
 /// Type-checks the portable crates and their tests on Windows, and the command on macOS.
 pub(crate) fn type_check(checkout: &Checkout) -> Result<Tally, Failure> {
-    let packages = format!("rust={RUST} rust-std-{MACOS} rust-std-{WINDOWS}");
-    let checkout = with_conda(checkout, &packages, &format!("rust-{RUST}"))?;
     let portable = [&PORTABLE[..], &["--tests"]].concat();
     let mut tally = Tally::default();
     for (target, selection) in [(MACOS, &["-pringlab-cli"][..]), (WINDOWS, &portable)] {
+        tools::target(checkout, target)?;
         let mut cargo = checkout.command("cargo");
         cargo
             .args([

@@ -14,7 +14,7 @@ use crate::process::{self, Failure};
 use crate::{files, output};
 
 /// Must match the crate version in `Cargo.toml`, or the generated glue will not fit the module.
-pub(crate) const WASM_BINDGEN: &str = "0.2.130";
+pub(crate) const WASM_BINDGEN: &str = "0.2.132";
 pub(crate) const MANIFEST: &str = "crates/xtask/tools/Cargo.toml";
 const CARGO_ABOUT: &str = "0.9.3";
 const CARGO_FUZZ: &str = "0.13.2";
@@ -22,9 +22,13 @@ pub(crate) const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
 /// Installs the wasm32 standard library.
 pub(crate) fn wasm_target(checkout: &Checkout) -> Result<(), Failure> {
-    let library = format!("lib/rustlib/{WASM_TARGET}/lib");
-    let args = ["target", "add", WASM_TARGET];
-    toolchain_part(checkout, &library, &args).map(drop)
+    target(checkout, WASM_TARGET)
+}
+
+/// Installs the standard library of the target `triple`.
+pub(crate) fn target(checkout: &Checkout, triple: &str) -> Result<(), Failure> {
+    let library = format!("lib/rustlib/{triple}/lib");
+    toolchain_part(checkout, &library, &["target", "add", triple]).map(drop)
 }
 
 /// Installs `llvm-profdata`, which merges PGO profiles, and returns its path.

@@ -93,10 +93,10 @@ fn offer_bytes(operation: &mut Operation) {
     let bytes = || {
         [(
             DEFAULT_TYPE.to_owned(),
-            Content::new(Some(Binary::schema())),
+            Content::new(Some(Binary::schema())).into(),
         )]
     };
-    if let Some(body) = &mut operation.request_body
+    if let Some(RefOr::T(body)) = &mut operation.request_body
         && body.content.keys().any(is_uncommon)
     {
         body.content.extend(bytes());

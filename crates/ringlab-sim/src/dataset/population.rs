@@ -5,7 +5,7 @@
 mod tests;
 
 use rand_chacha::ChaCha8Rng;
-use rand_core::{RngCore, SeedableRng};
+use rand_core::{Rng, SeedableRng};
 use ringlab_core::keyspace::KeyspaceBuilder;
 
 use crate::dataset::loading::builder;

@@ -4,7 +4,7 @@
 const runtime = 'EdgeRuntime' in globalThis ? {} : globalThis;
 
 /**
- * Gives a built-in module in Node 20.16 or later, Deno and Bun.
+ * Gives a built-in module in Node, Deno and Bun.
  * @type {NodeJS.Process['getBuiltinModule']}
  */
 export const builtin = (/** @type {string} */ name) => /** @type {any} */ (runtime.process?.getBuiltinModule?.(name));

@@ -67,25 +67,15 @@ function vectors(Placement) {
   ]) {
     check(`10,000 keys as told by ${file}`, () => {
       const told = vector(file);
-      heldFor(make(told), (placement) => {
-        const same = keys.filter((key, at) => {
-          const owners = told.owners[at];
-          return placement.primary(key) === owners[0] && `${placement.first(key, owners.length)}` === `${owners}`;
-        });
-        assert.equal(keys.length, 10_000);
-        assert.equal(told.owners.length, 10_000);
-        assert.equal(same.length, 10_000);
+      using placement = make(told);
+      const same = keys.filter((key, at) => {
+        const owners = told.owners[at];
+        return placement.primary(key) === owners[0] && `${placement.first(key, owners.length)}` === `${owners}`;
       });
+      assert.equal(keys.length, 10_000);
+      assert.equal(told.owners.length, 10_000);
+      assert.equal(same.length, 10_000);
     });
-  }
-}
-
-// As a `using` block: Node 20 knows none.
-function heldFor(placement, run) {
-  try {
-    run(placement);
-  } finally {
-    placement[Symbol.dispose]();
   }
 }
 

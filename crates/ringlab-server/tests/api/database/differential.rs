@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use rand_chacha::ChaCha8Rng;
-use rand_core::{RngCore, SeedableRng};
+use rand_core::{Rng, SeedableRng};
 use ringlab_core::Cluster;
 use ringlab_server::kv::{self, Condition, ListOptions, WriteOptions};
 use ringlab_server::{Database, DatabaseConfig, valkey};
