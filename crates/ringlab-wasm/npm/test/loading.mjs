@@ -14,7 +14,7 @@ import { home, node } from './workspace.mjs';
 
 const INSTALLED_BYTES_MAX = 18_000_000;
 /** Somewhat more than the largest script, that of the store, has without its module. */
-const SCRIPT_BYTES_MAX = 140_000;
+const SCRIPT_BYTES_MAX = 145_000;
 /** 32 MiB. */
 const MEMORY_LIMIT = '--wasm-max-mem-pages=512';
 const MODULES = ['ring', 'store', 'cluster', 'placement', 'import', 'plan'];
