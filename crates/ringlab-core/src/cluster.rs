@@ -6,6 +6,7 @@ mod gc;
 mod lineage;
 mod changes;
 mod keys;
+mod shared;
 pub(crate) mod plain;
 mod requests;
 #[cfg(feature = "serde")]
@@ -34,6 +35,7 @@ use self::lineage::Lineage;
 pub use self::membership::Moved;
 pub use self::moves::KeyMove;
 pub use self::requests::Route;
+pub use self::shared::SharedCluster;
 use crate::ring::NodeId;
 use crate::ring::hash_ring::HashRing;
 use crate::store::model::settings::Settings;
@@ -70,6 +72,7 @@ use crate::store::{Node, Sequencer};
 /// |---|---|
 /// | read and write | [`get`](Self::get), [`put`](Self::put), [`delete`](Self::delete), [`list`](Self::list), [`increment`](Self::increment) |
 /// | use expiry, conditions, siblings, R and W | [`read`](Self::read), [`put_with`](Self::put_with) and the types in [`kv`](crate::kv) |
+/// | share it, or pass it to code that takes a [`Store`](crate::kv::Store) | [`into_shared`](Self::into_shared) |
 /// | change the nodes | [`add`](Self::add), [`remove`](Self::remove), [`crash`](Self::crash), [`restart`](Self::restart) |
 /// | see where keys are | [`ring`](Self::ring), [`keys_on`](Self::keys_on), [`last_route`](Self::last_route), [`last_moves`](Self::last_moves) |
 /// | let time pass | [`advance`](Self::advance), [`set_time`](Self::set_time) |

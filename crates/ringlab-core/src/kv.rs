@@ -1,4 +1,4 @@
-//! The options, results and errors of reads and writes.
+//! The trait [`Store`], and the options, results and errors of reads and writes.
 //!
 //! [`Cluster`](crate::Cluster) and the durable `Database` of the crate `ringlab-db` share these
 //! types, and have the rules and limits of the server's HTTP API.
@@ -13,7 +13,7 @@
 //! # Concurrent writers
 //!
 //! A plain put replaces whatever the key holds. To avoid overwriting a change that you have not
-//! seen, read the key, and then write with one of these:
+//! seen, call [`Store::update`]. Or read the key, and then write with one of these:
 //!
 //! - A [`Condition`] makes the write fail if the key has changed.
 //! - A [context](WriteOptions::context) replaces only what you read. Any other value stays as a
@@ -40,6 +40,8 @@
 //! # Ok::<(), ringlab::kv::Error>(())
 //! ```
 
+mod store;
+pub(crate) mod update;
 mod options;
 pub(crate) mod results;
 mod error;
@@ -53,5 +55,6 @@ pub use self::options::{
 };
 pub(crate) use self::results::system_time;
 pub use self::results::{Count, Entry, Page, Value, Versions, Written};
+pub use self::store::Store;
 #[doc(inline)]
 pub use crate::store::api::Code;

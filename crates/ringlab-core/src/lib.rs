@@ -18,5 +18,5 @@ pub mod internal;
 mod property;
 
 #[cfg(feature = "store")]
-pub use cluster::{Cluster, ClusterBuilder};
+pub use cluster::{Cluster, ClusterBuilder, SharedCluster};
 pub use ring::hash_ring::{HashRing, HashRingBuilder, NamedMove, NamedMovement, Node};

@@ -1,8 +1,10 @@
-//! An axum application that keeps notes, and counts their views, in a [`Database`].
+//! An axum application that keeps notes, and counts their views, in a [`Database`]. Its handlers work
+//! with any [`Store`].
 //!
 //! ```sh
 //! cargo run -p ringlab-db --example axum_notes -- ./notes-data
 //! curl -X PUT -d 'buy tea' localhost:8080/notes/monday
+//! curl -d ', and jam' localhost:8080/notes/monday
 //! curl localhost:8080/notes/monday
 //! ```
 
@@ -13,7 +15,8 @@ use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use ringlab_db::{Database, kv};
+use ringlab_db::Database;
+use ringlab_db::kv::{self, Store};
 use tokio::net::TcpListener;
 
 #[tokio::main]
@@ -28,30 +31,49 @@ async fn main() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-fn app(db: Database) -> Router {
-    let note = get(read_note).put(write_note);
-    Router::new().route("/notes/{name}", note).with_state(db)
+fn app<S: Store>(store: S) -> Router {
+    let note = get(read_note::<S>)
+        .put(write_note::<S>)
+        .post(extend_note::<S>);
+    Router::new().route("/notes/{name}", note).with_state(store)
 }
 
-async fn write_note(
-    State(db): State<Database>,
+async fn write_note<S: Store>(
+    State(store): State<S>,
     Path(name): Path<String>,
     text: String,
 ) -> Result<StatusCode, Failure> {
-    db.put(format!("note:{name}"), text).await?;
+    store.put(format!("note:{name}"), text).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn read_note(
-    State(db): State<Database>,
+async fn extend_note<S: Store>(
+    State(store): State<S>,
+    Path(name): Path<String>,
+    text: String,
+) -> Result<StatusCode, Failure> {
+    append(&store, &format!("note:{name}"), &text).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn read_note<S: Store>(
+    State(store): State<S>,
     Path(name): Path<String>,
 ) -> Result<Response, Failure> {
-    let Some(text) = db.get(format!("note:{name}")).await? else {
+    let Some(text) = store.get(format!("note:{name}")).await? else {
         return Ok(StatusCode::NOT_FOUND.into_response());
     };
-    let views = db.increment(format!("views:{name}"), 1).await?;
+    let views = store.increment(format!("views:{name}"), 1).await?;
     let text = String::from_utf8_lossy(&text);
     Ok(format!("{text} (view {views})\n").into_response())
+}
+
+/// Adds to a key's value, without losing what another caller adds at the same time.
+async fn append(store: &impl Store, key: &str, text: &str) -> kv::Result<()> {
+    let extend =
+        |old: Option<kv::Bytes>| Some([&old.unwrap_or_default(), text.as_bytes()].concat());
+    store.update(key, extend).await?;
+    Ok(())
 }
 
 /// An error of the store, as a response.
@@ -84,10 +106,12 @@ async fn a_note_and_its_views_outlive_the_application() -> Result<(), Box<dyn Er
         if view == 1 {
             let put = Request::put("/notes/monday").body(Body::from("buy tea"))?;
             assert_eq!(app.call(put).await?.status(), StatusCode::NO_CONTENT);
+            let post = Request::post("/notes/monday").body(Body::from(", and jam"))?;
+            assert_eq!(app.call(post).await?.status(), StatusCode::NO_CONTENT);
         }
         let get = Request::get("/notes/monday").body(Body::empty())?;
         let body = to_bytes(app.call(get).await?.into_body(), 100).await?;
-        assert_eq!(body, format!("buy tea (view {view})\n"));
+        assert_eq!(body, format!("buy tea, and jam (view {view})\n"));
         db.close().await;
     }
     Ok(())

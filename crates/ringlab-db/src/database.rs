@@ -4,6 +4,7 @@ mod lifecycle;
 mod pacing;
 mod directories;
 mod keys;
+mod kv_store;
 mod watch;
 mod backup;
 mod backup_error;
@@ -27,7 +28,7 @@ use crate::{Config, Error, advice};
 ///
 /// It runs the server's nodes on a data directory, or uses Valkey as the server's gateway does, with
 /// the rules and limits of the HTTP API. The methods for keys are those of [`ringlab_core::Cluster`], with
-/// the types in [`kv`]. Clones are cheap, and share the store.
+/// the types in [`kv`]. The trait [`kv::Store`] adds [`update`](kv::Store::update). Clones are cheap, and share the store.
 ///
 /// ```
 /// use std::time::Duration;

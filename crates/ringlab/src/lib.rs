@@ -21,6 +21,7 @@
 //! | Item | Use |
 //! |---|---|
 //! | [`Cluster`], [`ClusterBuilder`] | store values, and add, remove or crash nodes |
+//! | [`kv::Store`], [`SharedCluster`] | write async code once for a cluster, a database and a simulation |
 //! | [`kv::WriteOptions`], [`kv::Versions`], [`kv::Error`] | expiry, conditions, siblings and failures |
 //! | [`HashRing`], [`Node`] | only map keys to named nodes, with weights and zones |
 //! | `Database`, in the crate `ringlab-db` | keep the values on disk |
@@ -69,7 +70,8 @@
 
 #[doc(inline)]
 pub use ringlab_core::{
-    Cluster, ClusterBuilder, HashRing, HashRingBuilder, NamedMove, NamedMovement, Node, kv,
+    Cluster, ClusterBuilder, HashRing, HashRingBuilder, NamedMove, NamedMovement, Node,
+    SharedCluster, kv,
 };
 
 // Inlining a module of another crate would give each of its items a page for every path to it.

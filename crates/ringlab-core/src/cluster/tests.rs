@@ -13,6 +13,7 @@ mod lineage;
 mod load;
 mod model;
 mod programs;
+mod shared;
 
 use std::time::{Duration, UNIX_EPOCH};
 

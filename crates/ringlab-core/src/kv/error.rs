@@ -3,6 +3,7 @@
 use std::fmt;
 
 use super::Code;
+use crate::ring::RingError;
 use crate::store::api::{ApiError, Surface};
 
 /// The result of an operation on a store.
@@ -49,6 +50,12 @@ impl Error {
 impl From<ApiError> for Error {
     fn from(error: ApiError) -> Self {
         Self(error)
+    }
+}
+
+impl From<RingError> for Error {
+    fn from(error: RingError) -> Self {
+        Self(error.into())
     }
 }
 

@@ -13,7 +13,7 @@ use futures_util::FutureExt;
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::{oneshot, watch};
 use tokio::task::AbortHandle;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use super::directories::{self, Users};
 use super::pacing::Pacing;
@@ -127,6 +127,17 @@ impl State {
             Err(error) if error.is_panic() => resume_unwind(error.into_panic()),
             // The call has outlasted the shutdown's timeout.
             Err(_) => Err(closed().uncertain_if(is_write)),
+        }
+    }
+
+    /// Waits on the store's timers, because the caller's executor may have none. Closing ends the wait.
+    pub(super) async fn sleep(&self, duration: Duration) {
+        // Unlike a call, the task does not hold the store open.
+        let start = |open: Arc<Open>| open.runtime.spawn(async move { sleep(duration).await });
+        if let Ok(task) = self.enter().map(start) {
+            let _cancel = AbortOnDrop(task.abort_handle());
+            // It fails only if the runtime has shut down.
+            let _ = task.await;
         }
     }
 

@@ -3,6 +3,7 @@
 
 mod backup;
 mod config;
+mod update;
 
 use ringlab_db::{Config, Database};
 use tempfile::TempDir;
