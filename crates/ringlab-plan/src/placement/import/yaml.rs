@@ -1,6 +1,6 @@
 //! YAML and JSON values with their positions in the input.
 
-use saphyr_parser::{Event, Marker, Parser, ScanError, StrInput};
+use saphyr_parser::{Event, Marker, Parser, ScalarStyle, ScanError, StrInput};
 
 use super::words::Word;
 use super::{ImportError, Position};
@@ -190,7 +190,13 @@ impl<'a> Events<'a> {
         match self.parser.next() {
             Some(event) => {
                 let (event, span) = event.map_err(to_error)?;
-                Ok((event, source.position(span.start)))
+                let mut position = source.position(span.start);
+                if let Event::Scalar(text, ScalarStyle::Literal | ScalarStyle::Folded, ..) = &event
+                    && !text.is_empty()
+                {
+                    position = source.below(position);
+                }
+                Ok((event, position))
             }
             None => Ok((Event::StreamEnd, Position::START)),
         }
@@ -276,6 +282,17 @@ impl<'a> Source<'a> {
         Position {
             line,
             column: column + 1,
+        }
+    }
+
+    /// Returns where a block scalar's text starts, given the position of its `|` or `>`.
+    fn below(&self, header: Position) -> Position {
+        let Some((_, _, text)) = self.lines.get(header.line) else {
+            return header;
+        };
+        Position {
+            line: header.line + 1,
+            column: text.len() - text.trim_start_matches(' ').len() + 1,
         }
     }
 
