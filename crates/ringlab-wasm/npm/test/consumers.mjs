@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { format } from 'node:util';
 
 import { build } from 'esbuild';
-import { Miniflare } from 'miniflare';
 
 import { sizes } from '../build.mjs';
 import { root, staged, testProfile } from '../paths.mjs';
@@ -27,6 +26,7 @@ import { tabs } from './tabs.mjs';
 import { testingWithLibraries } from './testing-libraries.mjs';
 import { nightly } from './tier.mjs';
 import { tutorial } from './tutorial.mjs';
+import { askWorker } from './workerd.mjs';
 import { home, otherRuntimes, packed, run, tool } from './workspace.mjs';
 
 const { tarball, project, install } = await packed();
@@ -198,24 +198,7 @@ const worker = await install('worker', 'consumers/worker');
 check('a web worker', async () => assert.deepEqual(await told(worker), expected));
 
 const workerd = await install('workerd', 'consumers/workerd');
-check('workerd', async () => {
-  const edge = new Miniflare({
-    modules: true,
-    modulesRoot: workerd,
-    scriptPath: join(workerd, 'main.mjs'),
-    modulesRules: [
-      { type: 'ESModule', include: ['**/*.js', '**/*.mjs'] },
-      { type: 'CompiledWasm', include: ['**/*.wasm'] },
-    ],
-    compatibilityDate: '2026-01-01',
-  });
-  try {
-    const response = await edge.dispatchFetch('http://any/');
-    isExpected(await response.text());
-  } finally {
-    await edge.dispose();
-  }
-});
+check('workerd', async () => isExpected(await askWorker(workerd, 'main.mjs')));
 
 await examples(await install('examples', 'examples'));
 tutorial(await install('tutorial'));

@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
 import { build } from 'esbuild';
-import { Miniflare } from 'miniflare';
 
 import { atUrl } from './browser.mjs';
 import { check } from './harness.mjs';
+import { askWorker } from './workerd.mjs';
 import { node, run } from './workspace.mjs';
 
 const WASM = { 'content-type': 'application/wasm' };
@@ -158,28 +158,17 @@ export function loadErrors(folder) {
 
     const load = script("require('ringlab')");
     fails(await node(folder, '--jitless', ...load), /WebAssembly is turned off/);
-    const limited = (kilobytes) =>
-      run(folder, 'sh', '-c', `ulimit -v ${kilobytes}; exec "$@"`, 'sh', process.execPath, ...load);
-    fails(await limited(4_000_000), /ulimit -v/);
-    assert.equal(await limited(32_000_000), 'ok');
+    fails(await node(folder, '--wasm-max-mem-pages=1', ...load), /ulimit -v/);
+    assert.equal(await run(folder, 'sh', '-c', 'ulimit -v 4000000; exec "$@"', 'sh', process.execPath, ...load), 'ok');
   });
 
   check('loading in workerd: a bundle without its export condition', async () => {
     const outcome = async (conditions) => {
       const contents = `export default { fetch: () =>
         import('ringlab/inline').then(() => new Response('ok'), (error) => new Response(error.code + ': ' + error.message)) };`;
-      const options = { bundle: true, format: 'esm', write: false, conditions, external: ['*.wasm'] };
-      const [{ text }] = (await build({ stdin: { contents, resolveDir: folder }, ...options })).outputFiles;
-      const modules = [
-        { type: 'ESModule', path: join(dist, 'main.js'), contents: text },
-        { type: 'CompiledWasm', path: join(dist, 'ring.wasm') },
-      ];
-      const edge = new Miniflare({ modules, modulesRoot: dist, compatibilityDate: '2026-01-01' });
-      try {
-        return await (await edge.dispatchFetch('http://any/')).text();
-      } finally {
-        await edge.dispose();
-      }
+      const options = { bundle: true, format: 'esm', conditions, external: ['*.wasm'] };
+      await build({ stdin: { contents, resolveDir: folder }, outfile: join(dist, 'worker.js'), ...options });
+      return askWorker(dist, 'worker.js');
     };
     fails(await outcome([]), /export condition `workerd`/);
     assert.equal(await outcome(['workerd']), 'ok');

@@ -1,12 +1,10 @@
 // The contract and the network's failures in each runtime, against a real server.
 
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
-
-import { Miniflare } from 'miniflare';
 
 import { CONTRACT } from '../../consumers/client/contract.mjs';
 import { onPage } from '../browser.mjs';
+import { askWorker } from '../workerd.mjs';
 import { otherRuntimes, run } from '../workspace.mjs';
 import { unusedUrl } from './servers.mjs';
 
@@ -48,19 +46,7 @@ export function runtimes(check, folder) {
 
   check('workerd', async (servers) => {
     const body = JSON.stringify(await prepare(servers));
-    const edge = new Miniflare({
-      modules: true,
-      modulesRoot: folder,
-      scriptPath: join(folder, 'workerd.mjs'),
-      modulesRules: [{ type: 'ESModule', include: ['**/*.js', '**/*.mjs'] }],
-      compatibilityDate: '2026-01-01',
-      cf: false,
-    });
-    try {
-      assertPassed(await (await edge.dispatchFetch('http://any/', { method: 'POST', body })).json());
-    } finally {
-      await edge.dispose();
-    }
+    assertPassed(JSON.parse(await askWorker(folder, 'workerd.mjs', { method: 'POST', body })));
   });
 
   check('Chromium, from another origin', (servers) =>
