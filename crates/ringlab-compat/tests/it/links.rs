@@ -8,7 +8,9 @@ use ringlab_core::time::Instant;
 use ringlab_sim::dataset::loading::Loader;
 use ringlab_sim::dataset::packed::{pack, unpack};
 use ringlab_sim::engine::protocol::{Answer, ClusterSpec, Condition, KeySource};
-use ringlab_sim::lab::protocol::{Action, Link, Operation, OperationKind, Skew, Watch, Workload};
+use ringlab_sim::lab::protocol::{
+    Action, Fingerprint, Link, Operation, OperationKind, Skew, Watch, Workload,
+};
 use ringlab_sim::lab::{Lab, words};
 
 #[test]
@@ -121,6 +123,20 @@ fn a_put_on_a_word_meets_background_writes_only_before_v10() {
             "{answer:?}"
         );
     }
+}
+
+#[test]
+fn v11_link_identifies_its_keys_and_replays_a_cut() {
+    let link = Link::from_fragment(include_str!("../../fixtures/link-v11/link.txt").trim_end());
+    let link = link.unwrap();
+    assert!(link.to_fragment().unwrap().starts_with("v11."));
+    let identity = link.key_identity.as_ref().unwrap();
+    assert_eq!(identity.fingerprint, Fingerprint { keys: 1, loads: 2 });
+    assert_eq!(identity.reading, r#"{"keyColumn":"2"}"#);
+    let keys = unpack(link.keys.as_ref().unwrap()).unwrap();
+    let mut lab = Lab::open(link, Arc::new(keys)).unwrap();
+    let network = lab.frame(&Watch::default()).impairments;
+    assert_eq!(network.cuts, [(NodeId(1), NodeId(2))]);
 }
 
 #[test]

@@ -32,7 +32,8 @@ pub use self::frame::{
     MessageKind, MessageSample, Ownership, PastChange, RequestSample, Seeking, SettingState,
 };
 pub use self::link::{
-    FILE_BYTES_MAX, FILE_EXTENSION, Link, LinkError, TIME_MAX, VIEW_BYTES_MAX, format_digest,
+    FILE_BYTES_MAX, FILE_EXTENSION, Fingerprint, KeyIdentity, Link, LinkError, TIME_MAX,
+    VIEW_BYTES_MAX, format_digest,
 };
 pub use self::mechanisms::{
     Belief, GossipLane, GossipTrace, KeyWrite, MerkleComparison, MerkleLevel, MerkleRepair, Ping,

@@ -299,16 +299,23 @@ impl Run {
                 self.reads.forget_lost_writes(&self.engine);
             }
             Action::Slow(node, ms) => {
-                let refusal = |reason| Refusal {
-                    subject: Subject::Fault,
-                    reason,
-                };
-                self.engine.check_target(node).map_err(refusal)?;
+                self.check_target(node)?;
                 self.degradation.slow.insert(node, ms);
                 self.degradation.slow.retain(|_, ms| *ms > 0);
             }
+            Action::Cut(from, to) => {
+                let link = (self.check_target(from)?, self.check_target(to)?);
+                self.degradation.cuts.insert(link);
+            }
         }
         Ok(())
+    }
+
+    fn check_target(&self, node: NodeId) -> Result<NodeId, Refusal> {
+        self.engine.check_target(node).map_err(|reason| Refusal {
+            subject: Subject::Fault,
+            reason,
+        })
     }
 
     /// Sends a user's request, and follows it.
@@ -346,8 +353,7 @@ impl Run {
             // A later node may reuse the id of one that the rebuild removed.
             let cluster = self.engine.cluster();
             self.degradation
-                .slow
-                .retain(|&node, _| cluster.node(node).is_some());
+                .retain_nodes(|node| cluster.node(node).is_some());
         }
         match command {
             Command::Fault(Fault::Heal) | Command::Open(_) => {

@@ -59,6 +59,7 @@ impl Timeline {
                 view: String::new(),
                 paused: false,
                 keys: None,
+                key_identity: None,
                 ..link
             },
             checkpoints: Checkpoints::default(),

@@ -303,13 +303,13 @@ fn settings(engine: &Engine) -> Vec<SettingState> {
 }
 
 fn impairments(run: &Run) -> Impairments {
-    let slow = run.degradation.slow.iter().map(|(&node, &ms)| (node, ms));
+    let mut network = run.degradation.clone();
+    network.retain_nodes(|node| run.engine.cluster().node(node).is_some());
     Impairments {
-        loss_percent: run.degradation.loss_percent,
-        delay_ms: run.degradation.delay_ms,
-        slow: slow
-            .filter(|&(node, _)| run.engine.cluster().node(node).is_some())
-            .collect(),
+        loss_percent: network.loss_percent,
+        delay_ms: network.delay_ms,
+        slow: network.slow.iter().map(|(&node, &ms)| (node, ms)).collect(),
+        cuts: network.cuts.iter().copied().collect(),
     }
 }
 

@@ -22,7 +22,7 @@ pub const ACTIONS_MAX: usize = 10_000;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Action {
-    /// An engine command. [`Fault::Heal`] also ends packet loss and delays.
+    /// An engine command. [`Fault::Heal`] also ends packet loss, delays and cuts.
     ///
     /// [`Command::Inspect`] and [`Command::Settle`] are not recorded. Settling runs like a seek, and
     /// stops early if a fault blocks the change.
@@ -53,6 +53,8 @@ pub enum Action {
     Decide(u32, Fate),
     /// Delivers every held message, and lets the held requests finish by themselves.
     Release,
+    /// Drops every message from the first node to the second, until [`Fault::Heal`].
+    Cut(NodeId, NodeId),
 }
 
 /// The category of an action.
@@ -231,6 +233,7 @@ impl Action {
             Self::Command(Command::VirtualNodes(_)) => ActionKind::VirtualNodes,
             Self::Command(Command::Fault(_))
             | Self::Slow(..)
+            | Self::Cut(..)
             | Self::PacketLoss(_)
             | Self::Delay(_) => ActionKind::Fault,
             _ => ActionKind::Other,
@@ -257,6 +260,7 @@ impl Action {
         match *self {
             Self::Command(_)
             | Self::AcceptLoss
+            | Self::Cut(..)
             | Self::Hold(..)
             | Self::Decide(..)
             | Self::Release => Ok(()),

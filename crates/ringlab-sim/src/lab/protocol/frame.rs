@@ -228,7 +228,7 @@ pub struct Seeking {
     pub last_action: Instant,
 }
 
-/// Packet loss and delays between nodes.
+/// Packet loss, delays and one-way cuts between nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Impairments {
@@ -238,6 +238,8 @@ pub struct Impairments {
     pub delay_ms: u32,
     /// Slow nodes in id order, each with its additional delay in milliseconds.
     pub slow: Vec<(NodeId, u32)>,
+    /// The pairs of a sender and a receiver whose messages are all dropped.
+    pub cuts: Vec<(NodeId, NodeId)>,
 }
 
 /// Availability according to the nodes' actual conditions, whatever gossip has detected.

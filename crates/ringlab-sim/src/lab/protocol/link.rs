@@ -3,11 +3,13 @@
 //! version 6 counters, watches and the options of an ordered listing, version 7 touches, and version 8 held messages.
 //! Version 9 is followed by a dot and the user's [packed](crate::dataset::packed) keys.
 //! Version 10 adds requests that end the background writes to their key, and may have packed keys too.
+//! Version 11 adds one-way cuts and the identity of the user's keys.
 //! A link has the lowest version that can hold its run.
 //!
 //! The JSON names the fields and variants of [`Link`] and its parts, so renaming one breaks links.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -33,14 +35,10 @@ pub const FILE_EXTENSION: &str = "ringlab";
 /// Maximum size of such a file. The largest branch fits, even if its values do not compress.
 pub const FILE_BYTES_MAX: usize = 96 << 20;
 const FILE_JSON_BYTES_MAX: usize = 192 << 20;
-const PREFIX: &str = "v3.";
-const TEST_PREFIX: &str = "v4.";
-const SETTINGS_PREFIX: &str = "v5.";
-const COUNTERS_PREFIX: &str = "v6.";
-const TOUCH_PREFIX: &str = "v7.";
-const HOLD_PREFIX: &str = "v8.";
-const KEYS_PREFIX: &str = "v9.";
-const RESERVE_PREFIX: &str = "v10.";
+/// The versions that hold a whole run.
+const VERSIONS: RangeInclusive<u8> = 3..=11;
+/// The version that always has packed keys. Later ones may have them.
+const KEYS_VERSION: u8 = 9;
 const COMPRESSION_LEVEL: u8 = 6;
 
 /// Settings under which hints, repairs and flushes all happen within minutes of light traffic.
@@ -76,6 +74,29 @@ pub struct Link {
     /// A lab never puts them into its own links.
     #[serde(skip)]
     pub keys: Option<String>,
+    /// What identifies the user's keys that `spec` names. Links before version 11 lack it.
+    /// A lab never puts it into its own links.
+    #[serde(default)]
+    pub key_identity: Option<KeyIdentity>,
+}
+
+/// What tells a user's keys from others of the same name and number, and how to get them from their file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeyIdentity {
+    /// The fingerprint of the keys.
+    pub fingerprint: Fingerprint,
+    /// The key file reader's options as a JSON object, or nothing if all were left unset. The
+    /// simulator does not interpret it.
+    pub reading: String,
+}
+
+/// Checksums of a key set, which do not depend on the order of its file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Fingerprint {
+    /// Covers the keys.
+    pub keys: u32,
+    /// Covers their request counts and sizes.
+    pub loads: u32,
 }
 
 /// The reason a link cannot be written or opened.
@@ -86,7 +107,7 @@ pub enum LinkError {
     #[error("the link exceeds the limit of {FRAGMENT_BYTES_MAX} bytes ({} MiB uncompressed): share a run with fewer actions or smaller values", JSON_BYTES_MAX >> 20)]
     TooLong,
     /// The format version is unsupported.
-    #[error("unsupported link version {0:?}; expected v1 to v10")]
+    #[error("unsupported link version {0:?}; expected v1 to v{last}", last = VERSIONS.end())]
     Version(String),
     /// The link is truncated or corrupt.
     #[error("part of the link is missing or changed: copy the whole link again")]
@@ -129,6 +150,10 @@ fn has_touch(action: &Action) -> bool {
     matches!(action, Action::Call(call) if call.operations.iter().any(is_touch))
 }
 
+fn prefix(version: u8) -> String {
+    format!("v{version}.")
+}
+
 /// The largest encoded link of one form, and the error beyond that.
 struct Limits {
     text_bytes: usize,
@@ -162,6 +187,7 @@ impl Link {
             at: Instant::ZERO,
             later_settings: BTreeMap::new(),
             keys: None,
+            key_identity: None,
         }
     }
 
@@ -232,7 +258,7 @@ impl Link {
         if json.len() > limits.json_bytes {
             return Err(limits.error);
         }
-        let prefix = stored.prefix();
+        let prefix = prefix(stored.version());
         let mut packed = URL_SAFE_NO_PAD.encode(compress_to_vec_zlib(&json, COMPRESSION_LEVEL));
         if let Some(keys) = &self.keys {
             packed = format!("{packed}.{keys}");
@@ -243,25 +269,27 @@ impl Link {
         Ok(format!("{prefix}{packed}"))
     }
 
-    fn prefix(&self) -> &'static str {
+    fn version(&self) -> u8 {
         let has = |is_kind: fn(&Action) -> bool| self.actions.iter().any(|at| is_kind(&at.action));
-        if self.actions.iter().any(|timed| timed.reserves_key) {
-            RESERVE_PREFIX
+        if self.key_identity.is_some() || has(|action| matches!(action, Action::Cut(..))) {
+            11
+        } else if self.actions.iter().any(|timed| timed.reserves_key) {
+            10
         } else if self.keys.is_some() {
-            KEYS_PREFIX
+            KEYS_VERSION
         } else if has(Action::is_about_messages) {
-            HOLD_PREFIX
+            8
         } else if has(has_touch) {
-            TOUCH_PREFIX
+            7
         } else if has(needs_version_6) {
-            COUNTERS_PREFIX
+            6
         } else if !self.later_settings.is_empty() || has(|action| matches!(action, Action::Set(..)))
         {
-            SETTINGS_PREFIX
+            5
         } else if has(|action| matches!(action, Action::Call(_) | Action::Fail(_))) {
-            TEST_PREFIX
+            4
         } else {
-            PREFIX
+            3
         }
     }
 
@@ -269,27 +297,13 @@ impl Link {
         if text.len() > limits.text_bytes {
             return Err(limits.error);
         }
-        let mut prefixes = [
-            PREFIX,
-            TEST_PREFIX,
-            SETTINGS_PREFIX,
-            COUNTERS_PREFIX,
-            TOUCH_PREFIX,
-            HOLD_PREFIX,
-            KEYS_PREFIX,
-            RESERVE_PREFIX,
-        ]
-        .into_iter();
-        let Some(packed) = prefixes.find_map(|prefix| text.strip_prefix(prefix)) else {
+        let strip = |version| Some((version, text.strip_prefix(&prefix(version))?));
+        let Some((version, packed)) = VERSIONS.into_iter().find_map(strip) else {
             return Ok(Self::new(ClusterSpec::from_fragment(text)?));
         };
         let (packed, keys) = match packed.split_once('.') {
-            Some((run, keys))
-                if text.starts_with(KEYS_PREFIX) || text.starts_with(RESERVE_PREFIX) =>
-            {
-                (run, Some(keys))
-            }
-            None if text.starts_with(KEYS_PREFIX) => return Err(LinkError::Broken),
+            Some((run, keys)) if version >= KEYS_VERSION => (run, Some(keys)),
+            None if version == KEYS_VERSION => return Err(LinkError::Broken),
             _ => (packed, None),
         };
         let packed = URL_SAFE_NO_PAD

@@ -32,6 +32,10 @@ pub(crate) fn describe(action: &Action, engine: &Engine) -> (String, Option<Mark
         Action::Workload(workload) => (workload_label(*workload), MarkerKind::Workload),
         Action::Slow(node, 0) => (format!("Stop slowing {}", engine.name_of(*node)), Recovery),
         Action::Slow(node, ms) => (format!("Slow {} by {ms} ms", engine.name_of(*node)), Fault),
+        Action::Cut(from, to) => {
+            let [from, to] = [from, to].map(|&node| engine.name_of(node));
+            (format!("Cut the link from {from} to {to}"), Fault)
+        }
         Action::PacketLoss(0) => ("End packet loss".to_owned(), Recovery),
         Action::PacketLoss(percent) => (format!("Drop {percent}% of packets"), Fault),
         Action::Delay(0) => ("End network delay".to_owned(), Recovery),

@@ -4,6 +4,8 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
+use crate::world::network::Endpoint;
+use crate::world::random::SimRng;
 
 #[test]
 fn a_healthy_cluster_serves_the_requested_rate_and_mix() {
@@ -181,4 +183,23 @@ fn a_node_that_was_removed_while_down_is_dead_until_the_change_commits() {
     let health = lab.then(Command::Remove(vec![NodeId(5)]), 5).health;
     assert_eq!(health.dead, [(NodeId(5), "node-5".to_owned())]);
     assert_eq!(lab.then(Fault::Heal, 60).health.dead, []);
+}
+
+#[test]
+fn a_cut_drops_the_messages_of_one_direction_until_it_is_healed() {
+    let mut lab = lab(0);
+    let arrives = |lab: &Lab, from, to| {
+        let link = (Endpoint::Node(NodeId(from)), Endpoint::Node(NodeId(to)));
+        let mut network = lab.engine().cluster().network().clone();
+        network.arrivals(link, 0, Instant::ZERO, &mut SimRng::new(0))[0].is_some()
+    };
+    let frame = lab.then(Action::Cut(NodeId(1), NodeId(2)), 0);
+    assert_eq!(frame.impairments.cuts, [(NodeId(1), NodeId(2))]);
+    assert!(!arrives(&lab, 1, 2) && arrives(&lab, 2, 1) && arrives(&lab, 1, 3));
+    assert!(lab.link().to_fragment().unwrap().starts_with("v11."));
+
+    assert_eq!(lab.then(Fault::Heal, 0).impairments.cuts, []);
+    assert!(arrives(&lab, 1, 2));
+    let refused = lab.then(Action::Cut(NodeId(1), NodeId(99)), 0);
+    assert_eq!(refused.snapshot.refusals.len(), 1);
 }

@@ -122,10 +122,12 @@ pub(super) fn blockers(run: &Run, transfer: Option<&TransferProgress>) -> Vec<Bl
     let engine = &run.engine;
     let blocker = |&node: &NodeId| {
         let condition = engine.condition(node);
+        let is_cut = |&(from, to): &_| from == node || to == node;
         let remedy = match condition {
             Condition::Crashed | Condition::Wiped => Fault::Restart(node).into(),
             Condition::Paused => Fault::Resume(node).into(),
             _ if engine.is_partitioned(node) => Fault::Partition(Vec::new()).into(),
+            _ if run.degradation.cuts.iter().any(is_cut) => Fault::Heal.into(),
             _ if run.degradation.loss_percent > 0 => Action::PacketLoss(0),
             // The node has recovered, and the next retry will reach it.
             _ => return None,

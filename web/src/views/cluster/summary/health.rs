@@ -106,6 +106,10 @@ fn impairment(name: Names<'_>, impairments: &Impairments) -> Option<String> {
             impairments.delay_ms,
             &*impairments.slow,
         ) {
+            _ if let [(from, to)] = *impairments.cuts => {
+                format!("messages from {} to {} are lost", name(from), name(to))
+            }
+            _ if let cuts @ 2.. = impairments.cuts.len() => format!("{cuts} links are cut one way"),
             (0, 0, []) => return None,
             (0, 0, [(node, _)]) => format!("{} is slow", name(*node)),
             (0, 0, slow) => format!("{} are slow", slow.len()),

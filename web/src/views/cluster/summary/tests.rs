@@ -150,6 +150,11 @@ fn a_node_that_is_down_comes_before_network_trouble() {
         health::status(&name, &cluster, &network),
         "All 2 nodes are up, but node-9 is slow."
     );
+    network.cuts = vec![(NodeId(9), NodeId(3))];
+    assert_eq!(
+        health::status(&name, &cluster, &network),
+        "All 2 nodes are up, but messages from node-9 to node-3 are lost."
+    );
     cluster.down = vec![(NodeId(3), Condition::Crashed)];
     assert_eq!(health::status(&name, &cluster, &network), "node-3 is down.");
     cluster.dead = vec![(NodeId(5), "node-5".to_owned())];
