@@ -21,6 +21,7 @@ mod contents;
 mod discrepancies;
 mod faults;
 mod history;
+mod inbox;
 mod inspect;
 mod interactive;
 mod last_change;
@@ -61,6 +62,7 @@ use self::checkpoint::Checkpoint;
 use self::contents::Contents;
 use self::faults::Faults;
 pub(crate) use self::history::{Before, History, modulo_owners};
+use self::inbox::Inbox;
 pub(crate) use self::interactive::Hidden;
 use self::last_change::LastChange;
 use self::output::Output;
@@ -73,7 +75,7 @@ use self::undo::{Direction, Undo};
 use crate::engine::protocol::{
     ClusterSpec, Command, CommandError, Inspect, PollRequest, Refusal, Revisions, Snapshot,
 };
-use crate::world::cluster::{Cluster, Node, NodeEvent};
+use crate::world::cluster::{Cluster, Node};
 
 #[cfg(test)]
 mod tests;
@@ -109,8 +111,7 @@ pub struct Engine {
     contents: Contents,
     rings: Rings,
     cluster: Cluster,
-    /// Reusable buffer for the cluster's events.
-    event_buffer: Vec<NodeEvent>,
+    inbox: Inbox,
     faults: Faults,
     settings_tracker: SettingsTracker,
     active_change: ActiveChange,
@@ -149,7 +150,7 @@ impl Engine {
             contents,
             settings_tracker: SettingsTracker::new(&cluster),
             cluster,
-            event_buffer: Vec::new(),
+            inbox: Inbox::default(),
             faults: Faults::default(),
             active_change: ActiveChange::default(),
             last_change: LastChange::default(),
@@ -277,6 +278,7 @@ impl Engine {
     /// no event was due by `until`.
     fn run(&mut self, until: Instant, max_events: u32, is_done: impl Fn(&Self) -> bool) -> bool {
         for _ in 0..max_events {
+            self.inbox.collect(&mut self.cluster);
             if is_done(self) || !self.cluster.step(until) {
                 return true;
             }

@@ -42,7 +42,7 @@ use crate::campaign::settings_bounds::SettingsBounds;
 use crate::campaign::trial::{Trial, TrialAction};
 use crate::campaign::workload::api::{Restart, Server};
 use crate::campaign::workload::{ConditionalWrites, OperationRecord, Users, key_name};
-use crate::world::cluster::{Cluster, InitialState, Node, Observed, WorldOptions};
+use crate::world::cluster::{Cluster, Detail, InitialState, Node, Observed, WorldOptions};
 use crate::world::fault::Fault as WorldFault;
 use crate::world::network::NetworkFaultCounts;
 
@@ -201,7 +201,7 @@ impl<'a> Run<'a> {
         let seed = trial.seed ^ 0x9e37_79b9_7f4a_7c15;
         let operator = Operator::new(setup.nodes, trial.zones);
         let mut cluster = trial.start_cluster(&operator, seed);
-        cluster.record_observations();
+        cluster.set_detail(Detail::Protocol);
         if trial
             .steps
             .iter()
@@ -478,7 +478,7 @@ impl<'a> Run<'a> {
     /// Repeats until users issue no further requests.
     fn process_observations(&mut self) {
         let mut observations = std::mem::take(&mut self.observations);
-        while self.cluster.swap_observations(&mut observations) {
+        while self.cluster.move_observations(&mut observations) {
             for observation in observations.drain(..) {
                 let observation = self.split_replacing(observation);
                 self.observe(&observation);

@@ -7,9 +7,10 @@ use ringlab_core::store::Event;
 use ringlab_core::time::Instant;
 
 use super::COORDINATOR;
+use super::inbox::NodeEvent;
 use super::progress::Progress;
 use crate::engine::protocol::ClusterSpec;
-use crate::world::cluster::{Cluster, Node, NodeEvent};
+use crate::world::cluster::{Cluster, Node};
 
 /// The change in progress, if any, and its takeover.
 ///

@@ -13,7 +13,7 @@ use ringlab_core::store::model::version::Siblings;
 use super::output::Output;
 use super::{COORDINATOR_NAME, Engine, inspect, modulo};
 use crate::engine::protocol::{Command, Condition, Inspect, KeyLoad, Revisions, UndoAction};
-use crate::world::cluster::{Cluster, Node};
+use crate::world::cluster::{Cluster, Node, Observed};
 
 impl Engine {
     pub(crate) const fn cluster(&self) -> &Cluster {
@@ -22,6 +22,11 @@ impl Engine {
 
     pub(crate) const fn cluster_mut(&mut self) -> &mut Cluster {
         &mut self.cluster
+    }
+
+    /// Replaces the contents of `buffer` with the cluster's activity since the last call.
+    pub(crate) fn take_observations(&mut self, buffer: &mut Vec<Observed>) {
+        self.inbox.take(&mut self.cluster, buffer);
     }
 
     /// Returns a node unless its disk has been wiped, which leaves its last state meaningless.

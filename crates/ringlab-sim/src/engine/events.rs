@@ -8,19 +8,20 @@ use ringlab_core::store::{Event, Outcome};
 use super::Engine;
 use super::checkpoint::{Checkpoint, Data};
 use super::contents::Written;
+use super::inbox::NodeEvent;
 use crate::engine::protocol::{Flight, PossibleDataLoss, UndoAction};
-use crate::world::cluster::{CompletedRequest, NodeEvent};
+use crate::world::cluster::CompletedRequest;
 
 impl Engine {
     /// Drains the cluster's events and client replies, then starts the next queued change if the
     /// previous one has ended.
     pub(super) fn process_events(&mut self) {
-        let mut events = std::mem::take(&mut self.event_buffer);
-        self.cluster.swap_events(&mut events);
+        self.inbox.collect(&mut self.cluster);
+        let mut events = std::mem::take(&mut self.inbox.events);
         for observed in events.drain(..) {
             self.handle_event(&observed);
         }
-        self.event_buffer = events;
+        self.inbox.events = events;
         for reply in self.cluster.take_replies() {
             self.handle_reply(reply);
         }

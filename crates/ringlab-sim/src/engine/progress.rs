@@ -9,8 +9,8 @@ use ringlab_core::store::Event;
 use ringlab_core::time::Instant;
 
 use super::COORDINATOR;
+use super::inbox::NodeEvent;
 use crate::engine::protocol::{Phase, TransferProgress};
-use crate::world::cluster::NodeEvent;
 
 /// Estimated duration of a phase that copies no data: a round trip and a sync, plus a margin.
 const PHASE_ESTIMATE: Duration = Duration::from_millis(2);

@@ -10,6 +10,7 @@ use super::active_change::ActiveChange;
 use super::checkpoint::{Checkpoint, Data};
 use super::contents::Contents;
 use super::faults::Faults;
+use super::inbox::Inbox;
 use super::records::Records;
 use super::requests::new_client;
 use super::rings::Rings;
@@ -105,6 +106,7 @@ impl Engine {
         let Checkpoint { spec, data } = state;
         let ring = build_ring(&spec).map_err(CommandError::Ring)?;
         let data = self.replace_cluster(&spec, &ring, data);
+        self.inbox = Inbox::default();
         self.settings_tracker = SettingsTracker::new(&self.cluster);
         self.rings = Rings::new(Arc::new(ring), &self.contents);
         if spec.nodes != self.spec.nodes {

@@ -4,9 +4,10 @@ use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::store::model::pair::{Key, Value};
 
+use super::inbox::NodeEvent;
 use super::{COORDINATOR, trace};
 use crate::engine::protocol::{Request, Trace, User};
-use crate::world::cluster::{CompletedRequest, NodeEvent};
+use crate::world::cluster::CompletedRequest;
 
 /// A key and its new value, or `None` for a delete.
 type Write = (Key, Option<Value>);

@@ -4,8 +4,8 @@ use ringlab_core::internal::protocol::RequestKind;
 use ringlab_core::store::{Event, Outcome};
 use ringlab_core::time::Instant;
 
+use super::inbox::NodeEvent;
 use crate::engine::protocol::{Answer, Request, Step, StepKind, Trace};
-use crate::world::cluster::NodeEvent;
 
 /// Appends a step if the event belongs to the traced request, and returns whether it did.
 pub(super) fn record_event(trace: &mut Trace, observed: &NodeEvent) -> bool {

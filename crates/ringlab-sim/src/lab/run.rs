@@ -52,7 +52,8 @@ use super::protocol::{
 use super::view::moment;
 use crate::engine::protocol::{Command, CommandError, Fault, Refusal, Request, Subject};
 use crate::engine::{Before, COORDINATOR, Engine, History};
-use crate::world::cluster::tap::{Payload, Tapped};
+use crate::world::cluster::Observed;
+use crate::world::cluster::packet::Payload;
 use crate::world::fault::Fault as WorldFault;
 use crate::world::network::{Degradation, Endpoint};
 
@@ -96,7 +97,7 @@ pub(super) struct Run {
     /// The background writes that have succeeded since the latest action.
     pub(super) recent_writes: u64,
     /// A reusable buffer.
-    tapped: Vec<Tapped>,
+    observed: Vec<Observed>,
 }
 
 /// The reason an action was rejected.
@@ -134,7 +135,7 @@ impl Run {
             last_failure: None,
             failures: 0,
             recent_writes: 0,
-            tapped: Vec::new(),
+            observed: Vec::new(),
         };
         run.observe();
         run.finish_instant();
@@ -372,23 +373,23 @@ impl Run {
     /// Passes the latest activity to the traffic and the instruments.
     fn observe(&mut self) {
         let now = self.now();
-        self.engine.cluster_mut().take_tapped(&mut self.tapped);
+        self.engine.take_observations(&mut self.observed);
         self.observe_disks();
         self.history.observe(&self.engine);
-        self.tracer.observe(&self.tapped, &self.engine);
-        for entry in &self.tapped {
-            if let Tapped::Event(_, Event::DotAssigned { dot, request }) = entry {
+        self.tracer.observe(&self.observed, &self.engine);
+        for entry in &self.observed {
+            if let Observed::Event(_, Event::DotAssigned { dot, request }) = entry {
                 let user = self.users.request(request.number).map(|it| it.user);
-                self.copies.record_write(*dot, user, &self.tapped);
+                self.copies.record_write(*dot, user, &self.observed);
             }
         }
         self.recount_change();
         self.follow_request();
-        let has_finished = self.application.observe(&self.tapped, &mut self.engine);
-        let mut buffer = std::mem::take(&mut self.tapped);
-        for tapped in buffer.drain(..) {
-            match tapped {
-                Tapped::Sent(packet) => {
+        let has_finished = self.application.observe(&self.observed, &mut self.engine);
+        let mut buffer = std::mem::take(&mut self.observed);
+        for observation in buffer.drain(..) {
+            match observation {
+                Observed::Transmitted(packet) => {
                     if let (Endpoint::Node(from), Endpoint::Node(to), Payload::Message(message)) =
                         (packet.from, packet.to, &packet.payload)
                     {
@@ -414,21 +415,20 @@ impl Run {
                     }
                     self.reads.record_packet(now, packet);
                 }
-                Tapped::Completed(id, outcome) => self.handle_reply(id, outcome),
-                Tapped::Answered(number, outcome) => {
+                Observed::Completed(id, outcome) => self.handle_reply(id, outcome),
+                Observed::Answered(number, outcome) => {
                     self.users
                         .record_answer(number, outcome.as_ref(), self.actions)
                 }
-                Tapped::Released(_) => {}
-                Tapped::Appended(node, record) => self.logs.record_append(node, now, record),
-                Tapped::Event(_, Event::BatchConfirmed { load, .. }) => {
+                Observed::Appended(node, _, record) => self.logs.record_append(node, now, record),
+                Observed::Event(_, Event::BatchConfirmed { load, .. }) => {
                     self.metrics.count_moved(load.bytes)
                 }
-                Tapped::Event(_, Event::ChangeEnded { .. }) => {
+                Observed::Event(_, Event::ChangeEnded { .. }) => {
                     self.logs
                         .retain(|node| self.engine.cluster().node(node).is_some());
                 }
-                Tapped::Event(node, event) => {
+                Observed::Event(node, event) => {
                     if let (COORDINATOR, Event::Down { node, .. }) = (node, &event)
                         && let Some((node, at)) = self.crash.take_if(|crash| crash.0 == *node)
                     {
@@ -439,9 +439,10 @@ impl Run {
                     self.repairs.record_event(node, now, &event, &self.engine);
                     self.logs.record_event(node, now, event);
                 }
+                _ => {}
             }
         }
-        self.tapped = buffer;
+        self.observed = buffer;
         if has_finished {
             // Operations that were waiting have been sent, and their traces must have this time.
             self.observe();
@@ -450,19 +451,19 @@ impl Run {
 
     /// Keeps the engine's keys in step with what the disks hold.
     fn observe_disks(&mut self) {
-        for entry in &self.tapped {
+        for entry in &self.observed {
             match entry {
-                Tapped::Appended(_, Record::Write(key, record)) => {
+                Observed::Appended(_, _, Record::Write(key, record)) => {
                     self.engine.observe_write(key, record);
                 }
-                Tapped::Appended(_, Record::Merge(records)) => {
+                Observed::Appended(_, _, Record::Merge(records)) => {
                     for (key, record) in &**records {
                         self.engine.observe_write(key, record);
                     }
                 }
                 // A step of a change can give keys other replicas.
-                Tapped::Appended(COORDINATOR, Record::Step(_))
-                | Tapped::Event(_, Event::ChangeEnded { .. } | Event::Resynced) => {
+                Observed::Appended(COORDINATOR, _, Record::Step(_))
+                | Observed::Event(_, Event::ChangeEnded { .. } | Event::Resynced) => {
                     self.engine.review_discrepancies();
                 }
                 _ => {}

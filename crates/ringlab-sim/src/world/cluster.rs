@@ -20,7 +20,7 @@ mod settings;
 mod startup;
 mod successor;
 mod observation;
-pub(crate) mod tap;
+pub(crate) mod packet;
 #[cfg(feature = "testing")]
 #[doc(hidden)]
 pub mod testing;
@@ -61,12 +61,10 @@ pub use self::interceptor::Tampered;
 use self::operator::Operator;
 use self::pauses::Pauses;
 use self::preloaded::Preloaded;
-use self::tap::Tapped;
 use self::timers::Timers;
 use self::wall_clocks::WallClocks;
 pub use clients::USERS;
-pub(crate) use observation::NodeEvent;
-pub use observation::Observed;
+pub use observation::{Detail, Observed};
 
 /// A shared handle to a node's disk, which survives restarts of the node.
 pub type NodeDisk = Rc<RefCell<SimulatedDisk>>;
@@ -129,11 +127,8 @@ pub struct Cluster {
     timers: Timers,
     rng: SimRng,
     history: History,
-    events: Vec<NodeEvent>,
-    /// Buffered observations, or `None` until `record_observations` is called.
-    observations: Option<Vec<Observed>>,
-    /// Buffered activity, or `None` until `take_tapped` is called.
-    tapped: Option<Vec<Tapped>>,
+    detail: Detail,
+    observations: Vec<Observed>,
     interceptor: Option<Rc<dyn Interceptor>>,
     effects: Vec<Effect>,
 }
@@ -306,10 +301,11 @@ impl Cluster {
             return self.pauses.queue(id, input);
         }
         if host.node.layout().is_none()
-            && let Some(observations) = &mut self.observations
+            && self.detail == Detail::Protocol
             && let Some(version) = messages::layout_version(&input)
         {
-            observations.push(Observed::LayoutReceived(id, version));
+            self.observations
+                .push(Observed::LayoutReceived(id, version));
             if self
                 .interceptor
                 .as_ref()
@@ -375,7 +371,7 @@ impl Cluster {
         let arrivals = self
             .network
             .arrivals(link, bytes, self.now + delay, &mut self.rng);
-        self.tap_packet(link, arrivals[0], &event);
+        self.record_packet(link, arrivals[0], &event);
         match arrivals {
             [None, None] => {}
             [Some(at), None] | [None, Some(at)] => self.schedule.push(at, event),
@@ -412,18 +408,10 @@ impl Cluster {
         if let Some(interceptor) = &self.interceptor {
             interceptor.on_event(&mut event);
         }
-        self.tap(|| Tapped::Event(node, event.clone()));
         if matches!(event, Event::ChangeEnded { .. }) {
             self.shut_down_removed();
         }
-        match &mut self.observations {
-            Some(observations) => observations.push(Observed::Event(node, event)),
-            None => self.events.push(NodeEvent {
-                at: self.now,
-                node,
-                event,
-            }),
-        }
+        self.observations.push(Observed::Event(node, event));
     }
 }
 

@@ -8,7 +8,7 @@ use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::time::Instant;
 
-use crate::world::cluster::{Cluster, InitialState, WorldOptions};
+use crate::world::cluster::{Cluster, Detail, InitialState, WorldOptions};
 use crate::world::disk::DiskOptions;
 use crate::world::network::NetworkOptions;
 
@@ -45,6 +45,6 @@ pub(crate) fn steady_cluster(ring: Ring, settings: Settings) -> Cluster {
         disk: DiskOptions::SOLID_STATE,
     };
     let mut cluster = Cluster::build(origin, world, START_TIME, 1, LsmSettings::SMALL, 0);
-    cluster.record_observations();
+    cluster.set_detail(Detail::Protocol);
     cluster
 }

@@ -24,7 +24,7 @@ use ringlab_core::store::node::{NodeResources, StartOptions};
 use ringlab_core::store::{Event, Input, Outcome, Random, Request, RequestId};
 use ringlab_core::time::Instant;
 pub(crate) use ringlab_sim::world::cluster::Node;
-use ringlab_sim::world::cluster::{Cluster, InitialState, NodeDisk, Observed};
+use ringlab_sim::world::cluster::{Cluster, Detail, InitialState, NodeDisk, Observed};
 use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
 use ringlab_sim::world::random::SimRng;
 
@@ -86,7 +86,7 @@ impl TestCluster {
         let filter = Rc::new(Filter::new(&setup, rng.next_u64()));
         let mut inner = Cluster::for_testing(origin, HARDWARE, STORE, CLIENTS, rng.next_u64());
         inner.set_interceptor(filter.clone());
-        inner.record_observations();
+        inner.set_detail(Detail::Protocol);
         let mut cluster = Self {
             checks: Checks::new(&keyspace, settings, setup.loss > 0),
             filter,

@@ -80,7 +80,11 @@ pub(super) fn observation(now: Instant, observation: &Observed) -> Option<String
             )
         }
         Observed::ReadDirectly(key, _) => format!("a get of {key:?} calls its replicas directly"),
-        Observed::Replied(..) => return None,
+        Observed::Replied(..)
+        | Observed::Transmitted(_)
+        | Observed::Released(_)
+        | Observed::Completed(..)
+        | Observed::Answered(..) => return None,
     };
     Some(line(now, &text))
 }

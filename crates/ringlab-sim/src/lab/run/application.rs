@@ -36,7 +36,8 @@ use super::metrics::Metrics;
 use super::tracer::Tracer;
 use crate::engine::Engine;
 use crate::lab::protocol::{Call, Disconnect, OperationKind, Response, TestFailure};
-use crate::world::cluster::tap::{Packet, Payload, Tapped};
+use crate::world::cluster::Observed;
+use crate::world::cluster::packet::{Packet, Payload};
 
 /// The first of the request numbers that users and traffic never reach. The low 32 bits are the
 /// operation's number, and those above count its requests.
@@ -209,14 +210,14 @@ impl Application {
 
     /// Takes in the activity that one event caused. Returns whether an operation finished, which
     /// may have started others.
-    pub(super) fn observe(&mut self, tapped: &[Tapped], engine: &mut Engine) -> bool {
+    pub(super) fn observe(&mut self, observed: &[Observed], engine: &mut Engine) -> bool {
         for (_, tracer) in &mut self.tracers {
-            tracer.observe(tapped, engine);
+            tracer.observe(observed, engine);
         }
         let mut has_finished = self.fail_crashed_coordinators(engine);
-        for entry in tapped {
+        for entry in observed {
             match entry {
-                Tapped::Event(_, Event::DotAssigned { request, dot }) => {
+                Observed::Event(_, Event::DotAssigned { request, dot }) => {
                     // The tombstone with which a read confirms an expiry is no write of its client.
                     if let Some(number) =
                         operation_of(*request).filter(|_| request.number & FURTHER_READ == 0)
@@ -224,7 +225,7 @@ impl Application {
                         self.history.record_dot(number, *dot);
                     }
                 }
-                Tapped::Sent(Packet {
+                Observed::Transmitted(Packet {
                     payload:
                         Payload::Message(
                             Message::Written { request, siblings }
@@ -238,13 +239,13 @@ impl Application {
                         self.history.record_stored(number, siblings, engine.now());
                     }
                 }
-                Tapped::Completed(id, outcome) => {
+                Observed::Completed(id, outcome) => {
                     if let Some(number) = operation_of(*id) {
                         self.conclude(number, Some(outcome.clone()), engine);
                         has_finished = true;
                     }
                 }
-                Tapped::Appended(_, record) => self.notice_append(record, engine.now()),
+                Observed::Appended(_, _, record) => self.notice_append(record, engine.now()),
                 _ => {}
             }
         }

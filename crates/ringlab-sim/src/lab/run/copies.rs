@@ -13,7 +13,7 @@ use super::tracer::versions;
 use crate::engine::Engine;
 use crate::engine::protocol::User;
 use crate::lab::protocol::{KeyReplicas, KeyWrite, ReplicaVersions};
-use crate::world::cluster::tap::Tapped;
+use crate::world::cluster::Observed;
 
 /// The number of keys whose writes are numbered.
 const KEYS_MAX: usize = 8;
@@ -109,11 +109,14 @@ impl Copies {
         self.stored.extend(copies.filter(|copy| copy.node == node));
     }
 
-    /// Numbers the write that has just been given `dot`, if `tapped` shows it to be for a known key.
-    pub(super) fn record_write(&mut self, dot: Dot, user: Option<User>, tapped: &[Tapped]) {
-        for entry in tapped {
-            if let Tapped::Appended(_, Record::Write(key, record) | Record::Hint((key, _), record)) =
-                entry
+    /// Numbers the write that has just been given `dot`, if `observed` shows it to be for a known key.
+    pub(super) fn record_write(&mut self, dot: Dot, user: Option<User>, observed: &[Observed]) {
+        for entry in observed {
+            if let Observed::Appended(
+                _,
+                _,
+                Record::Write(key, record) | Record::Hint((key, _), record),
+            ) = entry
                 && let Some(writes) = self.keys.iter_mut().find(|writes| writes.key == *key)
             {
                 writes.add(record, dot, user);

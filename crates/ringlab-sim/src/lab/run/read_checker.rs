@@ -17,7 +17,7 @@ use crate::engine::Engine;
 use crate::lab::protocol::{
     Delivery, MissedWrite, Sequence, SequenceMessage, WrongRead, WrongReadCause,
 };
-use crate::world::cluster::tap::{Packet, Payload};
+use crate::world::cluster::packet::{Packet, Payload};
 
 /// Estimated memory per written key that copies of a checker do not share.
 const ENTRY_BYTES: u64 = 32;

@@ -8,7 +8,7 @@ use ringlab_core::store::{Event, Outcome, Refusal, RequestId};
 use crate::engine::Engine;
 use crate::engine::protocol::Condition;
 use crate::lab::protocol::{Contact, ContactPurpose, ContactResult, Round, RoundEnd};
-use crate::world::cluster::tap::{Packet, Payload};
+use crate::world::cluster::packet::{Packet, Payload};
 use crate::world::network::Endpoint;
 
 /// Remembers the id of each round, because the replies to a read can outlast it.

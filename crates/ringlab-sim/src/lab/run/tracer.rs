@@ -12,7 +12,8 @@ use super::rounds::RoundRecorder;
 use crate::engine::Engine;
 use crate::engine::protocol::Trace;
 use crate::lab::protocol::{Delivery, KeyVersion, Party, Sequence, SequenceMessage, VectorEntry};
-use crate::world::cluster::tap::{Packet, Payload, Tapped, request_of};
+use crate::world::cluster::Observed;
+use crate::world::cluster::packet::{Packet, Payload, request_of};
 use crate::world::network::Endpoint;
 
 pub(super) const VALUE_BYTES_SHOWN: usize = 256;
@@ -52,7 +53,7 @@ impl Tracer {
     }
 
     /// Takes in the activity that one event caused.
-    pub(super) fn observe(&mut self, tapped: &[Tapped], engine: &Engine) {
+    pub(super) fn observe(&mut self, observed: &[Observed], engine: &Engine) {
         let Some(sequence) = &mut self.sequence else {
             return;
         };
@@ -65,15 +66,15 @@ impl Tracer {
             }
             message.delivery == Delivery::InFlight
         });
-        // A message may be tapped before the event that announces it.
-        for entry in tapped {
-            if let Tapped::Event(node, event) = entry {
+        // A message may be observed before the event that announces it.
+        for entry in observed {
+            if let Observed::Event(node, event) = entry {
                 self.rounds
                     .record_event(&mut sequence.rounds, sequence.id, (*node, event), engine);
             }
         }
-        for (index, entry) in tapped.iter().enumerate() {
-            if let Tapped::Event(
+        for (index, entry) in observed.iter().enumerate() {
+            if let Observed::Event(
                 from,
                 Event::Asked {
                     request, replicas, ..
@@ -81,7 +82,9 @@ impl Tracer {
             ) = entry
                 && request.number == sequence.id
             {
-                let unsent = replicas.iter().filter(|&&to| is_unsent(to, tapped, engine));
+                let unsent = replicas
+                    .iter()
+                    .filter(|&&to| is_unsent(to, observed, engine));
                 sequence.messages.extend(unsent.map(|&to| SequenceMessage {
                     from: Party::Node(*from),
                     to: Party::Node(to),
@@ -91,8 +94,8 @@ impl Tracer {
                     label: "no connection".to_owned(),
                 }));
             }
-            if let Tapped::Sent(packet) = entry
-                && let Some(id) = request_at(index, &packet.payload, tapped)
+            if let Observed::Transmitted(packet) = entry
+                && let Some(id) = request_at(index, &packet.payload, observed)
                 && id.number == sequence.id
             {
                 self.rounds.record_packet(&mut sequence.rounds, id, packet);
@@ -110,10 +113,9 @@ impl Tracer {
 }
 
 /// Returns whether a request to `node` was never sent, because the sender knows that it has stopped.
-fn is_unsent(node: NodeId, tapped: &[Tapped], engine: &Engine) -> bool {
-    let is_sent =
-        |entry: &Tapped| matches!(entry, Tapped::Sent(packet) if packet.to == Endpoint::Node(node));
-    !engine.cluster().is_up(node) && !tapped.iter().any(is_sent)
+fn is_unsent(node: NodeId, observed: &[Observed], engine: &Engine) -> bool {
+    let is_sent = |entry: &Observed| matches!(entry, Observed::Transmitted(packet) if packet.to == Endpoint::Node(node));
+    !engine.cluster().is_up(node) && !observed.iter().any(is_sent)
 }
 
 /// Lists a record's versions with their dots and version vectors.
@@ -145,13 +147,13 @@ pub(super) fn delivery(to: Party, arrives: Instant, engine: &Engine) -> Delivery
 }
 
 /// Returns the request of the packet at `index`.
-fn request_at(index: usize, payload: &Payload, tapped: &[Tapped]) -> Option<RequestId> {
+fn request_at(index: usize, payload: &Payload, observed: &[Observed]) -> Option<RequestId> {
     match payload {
-        _ if let Some(Tapped::Released(request)) = tapped[..index].last() => Some(*request),
+        _ if let Some(Observed::Released(request)) = observed[..index].last() => Some(*request),
         Payload::Request(request, _) | Payload::Reply(request, _) => Some(*request),
         // A repair does not name its request, but the event that accompanies it does.
-        Payload::Message(Message::Repair { .. }) => tapped.iter().find_map(|entry| match entry {
-            Tapped::Event(_, Event::Repaired { request, .. }) => Some(*request),
+        Payload::Message(Message::Repair { .. }) => observed.iter().find_map(|entry| match entry {
+            Observed::Event(_, Event::Repaired { request, .. }) => Some(*request),
             _ => None,
         }),
         Payload::Message(message) => request_of(message),

@@ -11,7 +11,7 @@ use ringlab_core::store::{Outcome, RequestId};
 
 use super::*;
 use crate::engine::COORDINATOR;
-use crate::world::cluster::tap::Tapped;
+use crate::world::cluster::Observed;
 use crate::world::random::SimRng;
 
 const SEEDS: u64 = 80;
@@ -69,10 +69,9 @@ fn probe(engine: &Engine, commands: impl Iterator<Item = StoreCommand>) -> Vec<b
         cluster.request(COORDINATOR, RequestId { number, leg: 0 }, command);
     }
     cluster.run(3 * SECOND);
-    let mut tapped = Vec::new();
-    cluster.take_tapped(&mut tapped);
-    let outcomes = tapped.into_iter().filter_map(|entry| match entry {
-        Tapped::Completed(id, outcome) => Some((
+    let observed = cluster.take_observations();
+    let outcomes = observed.into_iter().filter_map(|entry| match entry {
+        Observed::Completed(id, outcome) => Some((
             id,
             matches!(outcome, Outcome::Values(_) | Outcome::Stored(_)),
         )),

@@ -10,7 +10,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::{Input, PeerMessage, Request, RequestId};
 
 use super::clients::request_bytes;
-use super::{Cluster, Observed, ScheduledEvent};
+use super::{Cluster, Detail, Observed, ScheduledEvent};
 use crate::world::network::Endpoint;
 
 /// The longest time that a batch waits for more requests.
@@ -59,7 +59,9 @@ impl Cluster {
         let (coordinator, requests) = batches.requests.get_or_insert((coordinator, Vec::new()));
         requests.push((id, request.clone()));
         let (coordinator, is_first) = (*coordinator, requests.len() == 1);
-        self.record(|| Observed::Requested(coordinator, id, request));
+        self.record(Detail::Protocol, || {
+            Observed::Requested(coordinator, id, request)
+        });
         if is_first {
             let wait = Duration::from_micros(self.rng.micros_up_to(COLLECTION_TIME_MAX).into());
             self.schedule

@@ -8,7 +8,7 @@ use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::{Event, Input, Outcome, Request, RequestId};
 
-use super::{Cluster, CompletedRequest, Node, Observed, ScheduledEvent, Tapped};
+use super::{Cluster, CompletedRequest, Detail, Node, Observed, ScheduledEvent};
 use crate::world::network::Endpoint;
 use crate::world::session::{Action, DEFAULT_TIMEOUT, Session};
 
@@ -80,9 +80,13 @@ impl Cluster {
             token: key.token(),
         };
         self.callers.begin_direct(id);
-        self.record(|| Observed::Requested(coordinator, id, request.clone()));
-        self.record(|| Observed::Event(coordinator, began));
-        self.record(|| Observed::ReadDirectly(key.clone(), answer.clone()));
+        self.record(Detail::Protocol, || {
+            Observed::Requested(coordinator, id, request.clone())
+        });
+        self.record(Detail::Protocol, || Observed::Event(coordinator, began));
+        self.record(Detail::Protocol, || {
+            Observed::ReadDirectly(key.clone(), answer.clone())
+        });
         // The reply takes time, because other requests can end before the client has concluded this one.
         self.send_reply(coordinator, id, Outcome::Values(answer));
         true
@@ -93,7 +97,9 @@ impl Cluster {
             Some(interceptor) => interceptor.on_reply(id, outcome),
             None => outcome,
         };
-        self.record(|| Observed::Replied(node, id, outcome.clone()));
+        self.record(Detail::Protocol, || {
+            Observed::Replied(node, id, outcome.clone())
+        });
         let link = (Endpoint::Node(node), Endpoint::Clients);
         let bytes = reply_bytes(&outcome);
         self.transmit(link, bytes, ScheduledEvent::Reply { id, outcome });
@@ -105,9 +111,9 @@ impl Cluster {
     }
 
     pub(super) fn handle_reply(&mut self, id: RequestId, outcome: Outcome) {
-        self.record(|| Observed::Received(id, outcome.clone()));
+        self.record(Detail::Protocol, || Observed::Received(id, outcome.clone()));
         if self.callers.end_direct(id) {
-            self.tap(|| Tapped::Completed(id, outcome));
+            self.record(Detail::Packets, || Observed::Completed(id, outcome));
         } else {
             self.notify_client(id, Some(outcome));
         }
@@ -154,7 +160,9 @@ impl Cluster {
                 self.schedule.push(self.now + delay, retry);
             }
             Some(Action::Finish { number, outcome }) => {
-                self.tap(|| Tapped::Answered(number, outcome.clone()));
+                self.record(Detail::Packets, || {
+                    Observed::Answered(number, outcome.clone())
+                });
                 let at = self.now;
                 self.callers.complete(CompletedRequest {
                     at,
@@ -181,7 +189,9 @@ impl Cluster {
     }
 
     fn transmit_alone(&mut self, coordinator: NodeId, id: RequestId, request: Request) {
-        self.record(|| Observed::Requested(coordinator, id, request.clone()));
+        self.record(Detail::Protocol, || {
+            Observed::Requested(coordinator, id, request.clone())
+        });
         let bytes = request_bytes(request.command());
         let input = Input::Request { id, request };
         let link = (Endpoint::Clients, Endpoint::Node(coordinator));

@@ -4,7 +4,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::Input;
 
 use super::batches::messages_in;
-use super::{Cluster, Observed, ScheduledEvent};
+use super::{Cluster, Detail, Observed, ScheduledEvent};
 use crate::world::clock::Clock;
 use crate::world::network::Network;
 
@@ -53,7 +53,7 @@ impl Cluster {
             return;
         };
         let duration = self.now.since(since);
-        self.record(|| Observed::Resumed(node, duration));
+        self.record(Detail::Protocol, || Observed::Resumed(node, duration));
         for input in queued {
             // Commands are not scheduled, so one could otherwise reach the node before its start.
             if matches!(input, Input::Start) {

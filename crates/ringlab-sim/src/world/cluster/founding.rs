@@ -21,7 +21,7 @@ use super::operator::Operator;
 use super::pauses::Pauses;
 use super::preloaded::Preloaded;
 use super::timers::Timers;
-use super::{Cluster, InitialState, USERS, WorldOptions};
+use super::{Cluster, Detail, InitialState, USERS, WorldOptions};
 use crate::world::history::History;
 use crate::world::network::Network;
 use crate::world::random::SimRng;
@@ -127,7 +127,6 @@ impl Cluster {
             timers: Timers::default(),
             rng: SimRng::new(seed),
             history: History::default(),
-            events: Vec::new(),
             effects: Vec::new(),
             hosts: SortedMap::new(),
             seed,
@@ -140,8 +139,8 @@ impl Cluster {
             clocks: Clocks::default(),
             wall_clocks: Default::default(),
             batches: None,
-            observations: None,
-            tapped: None,
+            detail: Detail::Events,
+            observations: Vec::new(),
             interceptor: None,
             holding: Default::default(),
         }

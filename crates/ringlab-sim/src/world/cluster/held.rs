@@ -6,8 +6,8 @@ use ringlab_core::internal::protocol::Message;
 use ringlab_core::store::{Effect, Event, Input, RequestId};
 use ringlab_core::time::Instant;
 
-use super::tap::{Packet, Payload, Tapped, request_of};
-use super::{Cluster, ScheduledEvent};
+use super::packet::{Packet, Payload, request_of};
+use super::{Cluster, Detail, Observed, ScheduledEvent};
 use crate::world::network::Endpoint;
 
 /// Long enough for a released message to arrive and for its recipient to answer, and short enough
@@ -84,10 +84,10 @@ impl Cluster {
             return false;
         };
         self.holding.until = self.now + HOLD_STEP;
-        self.tap(|| Tapped::Released(held.request));
+        self.record(Detail::Packets, || Observed::Released(held.request));
         match delay {
             Some(delay) => self.transmit_after(delay, held.link, held.bytes, held.event),
-            None => self.tap_packet(held.link, None, &held.event),
+            None => self.record_packet(held.link, None, &held.event),
         }
         true
     }

@@ -15,7 +15,7 @@ use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::time::Instant;
 
-use super::{Cluster, Node, NodeDisk, Observed, ScheduledEvent, Tapped};
+use super::{Cluster, Detail, Node, NodeDisk, Observed, ScheduledEvent};
 use crate::world::disk::{DiskOptions, SimulatedDisk};
 
 /// Estimated memory per point of a ring, allowing for the driver's own copy.
@@ -102,7 +102,7 @@ impl Cluster {
             batches.handle_crash(node);
         }
         self.timers.retain(|owner| owner != node);
-        self.record(|| Observed::Crashed(node));
+        self.record(Detail::Protocol, || Observed::Crashed(node));
     }
 
     /// Crashes a node and erases its disk. After a restart it has no layout, although the other
@@ -112,7 +112,7 @@ impl Cluster {
         if let Some(host) = self.hosts.get_mut(&node) {
             host.disk.borrow_mut().wipe();
             host.is_stale = true;
-            self.record(|| Observed::Wiped(node));
+            self.record(Detail::Protocol, || Observed::Wiped(node));
         }
     }
 
@@ -132,7 +132,7 @@ impl Cluster {
         if let Some(host) = self.hosts.get_mut(&node) {
             host.disk.borrow_mut().restore_files(copy);
             host.is_stale = is_flagged;
-            self.record(|| Observed::Wiped(node));
+            self.record(Detail::Protocol, || Observed::Wiped(node));
         }
     }
 
@@ -174,8 +174,9 @@ impl Cluster {
             host.unsynced.bytes += DiskOptions::bytes_of(&record);
             host.unsynced.appends.push_back(id);
         }
-        self.tap(|| Tapped::Appended(node, record.clone()));
-        self.record(|| Observed::Appended(node, id, record));
+        if self.detail != Detail::Events {
+            self.observations.push(Observed::Appended(node, id, record));
+        }
     }
 
     /// Schedules a sync for when the disk will have written the pending bytes.
@@ -238,8 +239,8 @@ impl Cluster {
             return;
         };
         while let Some(id) = host.unsynced.appends.pop_front_if(|id| *id <= last) {
-            if let Some(observations) = &mut self.observations {
-                observations.push(Observed::Stored(node, id));
+            if self.detail == Detail::Protocol {
+                self.observations.push(Observed::Stored(node, id));
             }
         }
     }

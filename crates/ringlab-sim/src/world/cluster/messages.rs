@@ -5,12 +5,14 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::{Input, PeerMessage};
 
 use super::batches::messages_in;
-use super::{Cluster, Node, Observed, ScheduledEvent, Tampered};
+use super::{Cluster, Detail, Node, Observed, ScheduledEvent, Tampered};
 use crate::world::network::Endpoint;
 
 impl Cluster {
     pub(super) fn send(&mut self, from: NodeId, to: NodeId, message: PeerMessage) {
-        self.record(|| Observed::Sent(from, to, message.clone()));
+        self.record(Detail::Protocol, || {
+            Observed::Sent(from, to, message.clone())
+        });
         let Some(interceptor) = &self.interceptor else {
             return self.deliver(from, to, message);
         };
@@ -27,7 +29,9 @@ impl Cluster {
         }
         for (from, to, message) in forged {
             let message = PeerMessage::from(message);
-            self.record(|| Observed::Sent(from, to, message.clone()));
+            self.record(Detail::Protocol, || {
+                Observed::Sent(from, to, message.clone())
+            });
             self.deliver(from, to, message);
         }
         if let Some(message) = delivered {

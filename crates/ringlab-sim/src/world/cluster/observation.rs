@@ -1,5 +1,4 @@
-//! Observable output of a cluster: events for the dashboard, and a fuller record of messages and
-//! disk writes for invariant checkers.
+//! The one stream in which a cluster reports what happens in it.
 
 use std::time::Duration;
 
@@ -8,23 +7,40 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::protocol::layout::MembershipChange;
 use ringlab_core::store::{Answer, Event, Outcome, PeerMessage, Request, RequestId};
-use ringlab_core::time::Instant;
 
 use super::Cluster;
+use super::packet::Packet;
 
-/// An event with its time and source.
-#[derive(Clone, Debug)]
-pub(crate) struct NodeEvent {
-    pub(crate) at: Instant,
-    pub(crate) node: NodeId,
-    pub(crate) event: Event,
+/// What a cluster records. Each observation costs a copy, so an observer asks only for what it reads.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Detail {
+    /// Only the nodes' events.
+    Events,
+    /// Also the appends, and each packet with its arrival time, for metrics and visualization.
+    Packets,
+    /// Also the appends, and what each node and client sent, received and stored, for invariant checkers.
+    Protocol,
 }
 
-/// An entry in the ordered record of cluster activity that checkers consume.
+/// An entry in the ordered record of a cluster's activity.
 #[derive(Clone, Debug)]
 pub enum Observed {
     /// A node emitted an event.
     Event(NodeId, Event),
+    /// A node appended a record to its disk. Every [`Detail`] but the least has this.
+    Appended(NodeId, AppendId, Record),
+
+    // With `Detail::Packets`:
+    /// Something was handed to the network.
+    Transmitted(Packet),
+    /// The packet that follows had been held for this request.
+    Released(RequestId),
+    /// The reply to a direct request reached its client.
+    Completed(RequestId, Outcome),
+    /// A user's client has finished the request with this number. `None` is a timeout.
+    Answered(u64, Option<Outcome>),
+
+    // With `Detail::Protocol`:
     /// A client sent a request to a coordinator.
     Requested(NodeId, RequestId, Request),
     /// A coordinator sent a reply, which the client has not received yet.
@@ -37,8 +53,6 @@ pub enum Observed {
     Sent(NodeId, NodeId, PeerMessage),
     /// A node without a layout received the settled layout of this version.
     LayoutReceived(NodeId, u64),
-    /// A node appended a record to its disk.
-    Appended(NodeId, AppendId, Record),
     /// An append became durable.
     Stored(NodeId, AppendId),
     /// An operator requested a membership change.
@@ -52,41 +66,36 @@ pub enum Observed {
 }
 
 impl Cluster {
-    /// Starts recording observations for [`Cluster::take_observations`]. They include events, which
-    /// no longer go to the engine.
-    pub fn record_observations(&mut self) {
-        self.observations.get_or_insert_default();
+    /// Chooses what is recorded from now on. The default is [`Detail::Events`].
+    pub const fn set_detail(&mut self, detail: Detail) {
+        self.detail = detail;
+    }
+
+    pub(crate) const fn detail(&self) -> Detail {
+        self.detail
     }
 
     /// Takes the observations recorded since the last call.
     pub fn take_observations(&mut self) -> Vec<Observed> {
-        self.observations
-            .as_mut()
-            .map(std::mem::take)
-            .unwrap_or_default()
+        std::mem::take(&mut self.observations)
     }
 
-    /// Moves the recorded observations into `buffer`, which must be empty, and returns whether
-    /// there were any.
-    pub(crate) fn swap_observations(&mut self, buffer: &mut Vec<Observed>) -> bool {
-        #[cfg(debug_assertions)]
-        assert!(buffer.is_empty(), "leftover observations would be repeated");
-        if let Some(observations) = &mut self.observations {
-            std::mem::swap(observations, buffer);
+    /// Like [`take_observations`](Self::take_observations), but appends them to a reusable
+    /// `buffer`. Returns whether there were any.
+    pub fn move_observations(&mut self, buffer: &mut Vec<Observed>) -> bool {
+        let has_any = !self.observations.is_empty();
+        if buffer.is_empty() {
+            std::mem::swap(&mut self.observations, buffer);
+        } else {
+            buffer.append(&mut self.observations);
         }
-        !buffer.is_empty()
+        has_any
     }
 
-    /// Replaces the contents of `buffer` with the events emitted since the last call.
-    pub(crate) fn swap_events(&mut self, buffer: &mut Vec<NodeEvent>) {
-        buffer.clear();
-        std::mem::swap(&mut self.events, buffer);
-    }
-
-    /// Records an observation if recording is enabled.
-    pub(super) fn record(&mut self, observation: impl FnOnce() -> Observed) {
-        if let Some(observations) = &mut self.observations {
-            observations.push(observation());
+    /// Records an observation that belongs to `detail`, if that has been chosen.
+    pub(super) fn record(&mut self, detail: Detail, observation: impl FnOnce() -> Observed) {
+        if self.detail == detail {
+            self.observations.push(observation());
         }
     }
 }

@@ -7,7 +7,7 @@ use ringlab_core::ring::{NodeId, NodeSpec};
 use ringlab_core::store::protocol::layout::{Layout, MembershipChange};
 use ringlab_core::store::{AdminCommand, Input};
 
-use super::{Cluster, Node, Observed};
+use super::{Cluster, Detail, Node, Observed};
 
 /// What the simulated operator does without being told.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,7 +39,9 @@ impl Cluster {
         for node in &change.add {
             self.start_joining_node(node.id);
         }
-        self.record(|| Observed::ChangeRequested(change.clone()));
+        self.record(Detail::Protocol, || {
+            Observed::ChangeRequested(change.clone())
+        });
         self.command(leader, AdminCommand::Change(Arc::new(change)));
     }
 

@@ -15,8 +15,7 @@ use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::{Outcome, Random, Request, RequestId};
 use ringlab_core::time::Instant;
 
-use super::tap::Tapped;
-use super::{Cluster, InitialState, WorldOptions};
+use super::{Cluster, Detail, InitialState, Observed, WorldOptions};
 use crate::world::disk::LogLoss;
 use crate::world::fault::{DiskFault, Fault};
 use crate::world::random::SimRng;
@@ -123,15 +122,14 @@ fn a_refill_waits_at_the_reserve_and_continues_once_there_is_room() {
 
 fn request(cluster: &mut Cluster, coordinator: NodeId, request: Request) -> Outcome {
     let (number, leg) = (cluster.now().0, 0);
-    let mut activity = Vec::new();
-    cluster.take_tapped(&mut activity);
+    cluster.set_detail(Detail::Packets);
+    cluster.take_observations();
     cluster.send_direct(coordinator, RequestId { number, leg }, request);
     loop {
         cluster.run(Duration::from_millis(10));
-        cluster.take_tapped(&mut activity);
-        for tapped in &activity {
-            if let Tapped::Completed(_, outcome) = tapped {
-                return outcome.clone();
+        for observation in cluster.take_observations() {
+            if let Observed::Completed(_, outcome) = observation {
+                return outcome;
             }
         }
     }

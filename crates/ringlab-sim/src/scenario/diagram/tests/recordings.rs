@@ -17,7 +17,7 @@ use ringlab_core::store::protocol::layout::MembershipChange;
 use ringlab_core::store::{Event, Outcome, RequestId};
 
 use super::Diagram;
-use crate::world::cluster::{Cluster, InitialState, Observed};
+use crate::world::cluster::{Cluster, Detail, InitialState, Observed};
 use crate::world::origin::START_TIME;
 use crate::world::settings::SMALL_SETTINGS;
 
@@ -61,7 +61,7 @@ impl Recorder {
         };
         let mut cluster = Cluster::running(origin, START_TIME, SEED);
         cluster.run(DRAIN_TIME);
-        cluster.record_observations();
+        cluster.set_detail(Detail::Protocol);
         Self {
             cluster,
             diagram: Diagram::default(),

@@ -1,32 +1,15 @@
-//! A passive record of cluster activity, for metrics and visualization.
-//!
-//! Unlike observations, it says when each message arrives and leaves the event stream alone.
+//! What the network carries, as observers see it.
 
-use ringlab_core::internal::protocol::{Message, Record, RequestKind};
-use ringlab_core::ring::NodeId;
-use ringlab_core::store::{Event, Outcome, RequestId};
+use ringlab_core::internal::protocol::{Message, RequestKind};
+use ringlab_core::store::{Outcome, RequestId};
 use ringlab_core::time::Instant;
 
-use super::{Cluster, Input, ScheduledEvent};
+use super::{Cluster, Detail, Input, Observed, ScheduledEvent};
 use crate::world::network::Endpoint;
-
-/// One entry of the record.
-#[derive(Clone, Debug)]
-pub(crate) enum Tapped {
-    Sent(Packet),
-    /// The reply to a direct request reached its client.
-    Completed(RequestId, Outcome),
-    /// A user's client has finished the request with this number. `None` is a timeout.
-    Answered(u64, Option<Outcome>),
-    /// The packet that follows had been held for this request.
-    Released(RequestId),
-    Appended(NodeId, Record),
-    Event(NodeId, Event),
-}
 
 /// Something that was handed to the network.
 #[derive(Clone, Debug)]
-pub(crate) struct Packet {
+pub struct Packet {
     pub(crate) from: Endpoint,
     pub(crate) to: Endpoint,
     /// `None` if the network drops it.
@@ -74,36 +57,21 @@ pub(crate) const fn request_of(message: &Message) -> Option<RequestId> {
 }
 
 impl Cluster {
-    /// Replaces the contents of `buffer` with the activity since the last call. The first call
-    /// starts the recording.
-    pub(crate) fn take_tapped(&mut self, buffer: &mut Vec<Tapped>) {
-        buffer.clear();
-        std::mem::swap(self.tapped.get_or_insert_default(), buffer);
-    }
-
-    pub(super) fn tap(&mut self, entry: impl FnOnce() -> Tapped) {
-        if let Some(tapped) = &mut self.tapped {
-            tapped.push(entry());
-        }
-    }
-
-    pub(super) fn tap_packet(
+    pub(super) fn record_packet(
         &mut self,
         (from, to): (Endpoint, Endpoint),
         arrives: Option<Instant>,
         event: &ScheduledEvent,
     ) {
-        let Some(tapped) = &mut self.tapped else {
-            return;
-        };
-        let Some(payload) = Payload::of(event) else {
-            return;
-        };
-        tapped.push(Tapped::Sent(Packet {
-            from,
-            to,
-            arrives,
-            payload,
-        }));
+        if self.detail == Detail::Packets
+            && let Some(payload) = Payload::of(event)
+        {
+            self.observations.push(Observed::Transmitted(Packet {
+                from,
+                to,
+                arrives,
+                payload,
+            }));
+        }
     }
 }
