@@ -3,7 +3,7 @@
 pub mod clock;
 pub mod cluster;
 pub mod disk;
-pub(crate) mod fault;
+pub mod fault;
 pub mod history;
 pub mod network;
 pub(crate) mod origin;

@@ -15,9 +15,9 @@ pub use apply::ActiveFault;
 pub use shape::Shape;
 pub use swarm::{Kind, Swarm};
 
-/// A fault and its parameters.
+/// A step of a script that starts faults in the world, and ends them later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fault {
+pub enum ScriptedFault {
     /// Drops messages on all links.
     Loss(OneIn),
     /// Duplicates messages between nodes.
@@ -71,7 +71,7 @@ pub enum Fault {
     Strobe(NodeIndex, Duration),
 }
 
-impl Fault {
+impl ScriptedFault {
     /// Returns the target node if this fault can destroy stored data.
     #[must_use]
     pub const fn data_loss_target(&self) -> Option<NodeIndex> {
@@ -105,7 +105,7 @@ pub struct OneIn(pub u32);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NodeIndex(pub u32);
 
-impl fmt::Display for Fault {
+impl fmt::Display for ScriptedFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Loss(OneIn(count)) => write!(f, "lose one message in {count}"),

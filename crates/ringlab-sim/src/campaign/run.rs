@@ -34,7 +34,7 @@ use crate::campaign::checker::{
     self, AcceptedLosses, ApiChecker, Check, CheckContext, Exception, Invariant, Violation,
     Violations,
 };
-use crate::campaign::fault::{ActiveFault, Fault, NodeIndex};
+use crate::campaign::fault::{ActiveFault, NodeIndex, ScriptedFault};
 use crate::campaign::operation_history::{Guarantees, OperationHistory};
 use crate::campaign::oracle::{KeyHistory, Oracle};
 use crate::campaign::script::{Action, Choice, Keep, Recipients};
@@ -43,7 +43,7 @@ use crate::campaign::trial::{Trial, TrialAction};
 use crate::campaign::workload::api::{Restart, Server};
 use crate::campaign::workload::{ConditionalWrites, OperationRecord, Users, key_name};
 use crate::world::cluster::{Cluster, Detail, InitialState, Node, Observed, WorldOptions};
-use crate::world::fault::Fault as WorldFault;
+use crate::world::fault::Fault;
 use crate::world::network::NetworkFaultCounts;
 
 pub use crate::world::origin::START_TIME;
@@ -297,7 +297,7 @@ impl<'a> Run<'a> {
                     .submit_replacing(user, operation, &mut self.cluster, &mut self.oracle);
             }
             TrialAction::RestartInTurn(node, downtime) => {
-                self.cluster.inject(WorldFault::Crash(node));
+                self.cluster.inject(Fault::Crash(node));
                 let restart = self.cluster.now() + downtime;
                 self.ongoing
                     .insert((restart, index), ActiveFault::Down(node));
@@ -366,7 +366,7 @@ impl<'a> Run<'a> {
         }
         let mut nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
         nodes.retain(|&node| self.cluster.is_up(node));
-        for fault in [WorldFault::Crash, WorldFault::Restart] {
+        for fault in [Fault::Crash, Fault::Restart] {
             for &node in &nodes {
                 self.cluster.inject(fault(node));
             }
@@ -385,7 +385,7 @@ impl<'a> Run<'a> {
                 let Some(fault) = self.admit_fault(fault) else {
                     return;
                 };
-                if let Fault::Wipe(node) = fault {
+                if let ScriptedFault::Wipe(node) = fault {
                     self.dead = Some(self.node_at(node));
                 }
                 let number = u32::try_from(index).unwrap_or(u32::MAX);

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use ringlab_core::store::model::settings::Settings;
 
-use crate::campaign::fault::{Fault, Swarm};
+use crate::campaign::fault::{ScriptedFault, Swarm};
 use crate::campaign::workload::{Mix, Operation};
 
 pub use choice::{Choice, Choices};
@@ -70,7 +70,7 @@ pub enum Action {
     /// Queues an operation for the user with this index.
     Operate(usize, Operation),
     /// Injects a fault for the given duration.
-    Fault(Fault, Duration),
+    Fault(ScriptedFault, Duration),
     /// Requests a membership change.
     Move(MembershipAction),
     /// Changes settings.

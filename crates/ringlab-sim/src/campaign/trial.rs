@@ -15,7 +15,7 @@ use ringlab_core::ring::{NodeId, Spread};
 use ringlab_core::store::model::settings::{Setting, Settings, Strictness};
 
 use crate::campaign::checker::Clocks;
-use crate::campaign::fault::{Fault, NodeIndex};
+use crate::campaign::fault::{NodeIndex, ScriptedFault};
 use crate::campaign::script::{Action, Choice, Script, Setup};
 use crate::campaign::workload::api::{ApiKey, Call, Quorums, Restart};
 use crate::campaign::workload::{HUGE_BYTES, Operation};
@@ -217,7 +217,7 @@ impl Trial {
         for (_, action) in &self.steps {
             match action {
                 TrialAction::Script(Action::Fault(
-                    Fault::Skew(..) | Fault::Drift(..) | Fault::Strobe(..),
+                    ScriptedFault::Skew(..) | ScriptedFault::Drift(..) | ScriptedFault::Strobe(..),
                     _,
                 )) => return Clocks::Inexact,
                 TrialAction::SetWallClock(..) => clocks = Clocks::OneWrong,

@@ -203,7 +203,7 @@ impl Engine {
 
     /// Removes a node that was declared lost from the simulation.
     pub(super) fn destroy(&mut self, node: NodeId) {
-        self.cluster.destroy(node);
+        self.cluster.inject(WorldFault::Destroy(node));
         self.faults.lost.insert(node);
         self.faults.has_erased = true;
         self.revisions.nodes += 1;

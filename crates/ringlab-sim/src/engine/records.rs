@@ -8,6 +8,7 @@ use ringlab_core::store::model::version::Siblings;
 
 use super::Engine;
 use crate::world::cluster::Node;
+use crate::world::fault::Fault as WorldFault;
 
 /// The siblings and tombstones of every written key.
 pub(super) type Records = BTreeMap<Key, Siblings>;
@@ -22,7 +23,7 @@ impl Engine {
         records.retain(|key, _| destroyed.contains(key.token()));
 
         let mut readable: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
-        readable.retain(|&id| self.cluster.recover(id).is_ok());
+        readable.retain(|&id| self.cluster.apply(WorldFault::Restart(id)).is_ok());
         let nodes = || readable.iter().filter_map(|&id| self.cluster.node(id));
 
         // A user's key may exist only in hints.

@@ -15,6 +15,7 @@ use super::active_change::Takeover;
 use super::rings::Rings;
 use super::{COORDINATOR, Engine};
 use crate::engine::protocol::ClusterSpec;
+use crate::world::fault::Fault as WorldFault;
 
 impl Engine {
     /// Returns the nodes that keep the change in progress from finishing, because they are down,
@@ -45,7 +46,7 @@ impl Engine {
             self.renumber(id);
         }
         for &id in takeover.excluded.iter().filter(is_outside) {
-            self.cluster.destroy(id);
+            self.cluster.inject(WorldFault::Destroy(id));
         }
         let change = self.report_from(&settled, &takeover.target);
         if change != MembershipChange::default() {

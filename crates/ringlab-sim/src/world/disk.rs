@@ -8,8 +8,9 @@ use ringlab_core::internal::protocol::Record;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
 
+pub(crate) use simulated::IDENTITY_FILE;
 pub use simulated::{DiskFaultCounts, DiskFaults, MILLION, SimulatedDisk};
-pub(crate) use simulated::{IDENTITY_FILE, LogLoss, ReadOutage};
+pub use simulated::{LogLoss, ReadOutage};
 
 /// Latency and throughput of a healthy disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,8 +1,7 @@
 //! Everything that can go wrong in a simulated cluster, and how it is put right.
 //!
-//! The engine, the lab, scenarios and campaigns each accept faults in a released vocabulary of their
-//! own, and translate it to this one. Restoring a backup is [`Cluster::restore`] instead, because a
-//! disk is not `Send` and a scenario must be.
+//! Every driver injects faults as a [`Fault`]. Links and scripts store them in formats of their own.
+//! Restoring a backup is [`Cluster::restore`] instead, because a disk is not `Send` and a scenario must be.
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::node::StartError;
@@ -14,9 +13,10 @@ use crate::world::network::{Degradation, NetworkFault};
 
 /// A change to the environment of the nodes. They are not told, and must cope by themselves.
 #[derive(Clone, Debug)]
-pub(crate) enum Fault {
+pub enum Fault {
     /// Suspends a node and queues its inputs.
     Pause(NodeId),
+    /// Resumes a paused node, and delivers its queued inputs.
     Resume(NodeId),
     /// Stops a node, which may lose unsynced data.
     Crash(NodeId),
@@ -24,10 +24,16 @@ pub(crate) enum Fault {
     Restart(NodeId),
     /// Stops a node and erases its disk.
     Wipe(NodeId),
+    /// Stops a node and removes it from the simulation, along with its disk.
+    Destroy(NodeId),
     /// Stops a node's process, and deletes or truncates its logs.
     LoseLog(NodeId, LogLoss),
+    /// Changes a node's disk.
     Disk(NodeId, DiskFault),
+    /// Changes a node's clock.
     Clock(NodeId, ClockFault),
+    /// Resets a node's clock to the simulated time.
+    ResetClock(NodeId),
     /// Starts a network fault, in place of any with the same id.
     Network(u32, NetworkFault),
     /// Ends the network fault with this id.
@@ -42,7 +48,7 @@ pub(crate) enum Fault {
 
 /// A change to a disk. Rates are in parts per million, and 0 ends the fault.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum DiskFault {
+pub enum DiskFault {
     /// Multiplies the latency.
     Slow(u32),
     /// Limits the total size of the files.
@@ -51,23 +57,30 @@ pub(crate) enum DiskFault {
     FreeBytes(u64),
     /// Cuts the power after this many mutating operations.
     PowerCut(u32),
+    /// Ends a power cut.
     RestorePower,
     /// Fails appends and syncs.
     WriteErrors(u32),
+    /// Fails reads at random.
     ReadErrors(u32),
+    /// Starts or ends an outage of reads.
     ReadOutage(Option<ReadOutage>),
+    /// Flips one bit of an append.
     FlippedBits(u32),
+    /// Writes an append to the wrong offset.
     MisdirectedWrites(u32),
+    /// Reports a sync that persisted nothing.
     LyingSyncs(u32),
 }
 
 /// A change to a node's clock.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum ClockFault {
+pub enum ClockFault {
     /// Moves the clock by this many microseconds.
     Jump(i64),
     /// Sets the drift, in parts per million.
     Drift(i32),
+    /// Starts or ends jumps back and forth.
     Strobe(Option<Strobe>),
 }
 
@@ -77,7 +90,7 @@ impl Cluster {
     /// # Errors
     ///
     /// Only [`Fault::Restart`] can fail. The node then stays down.
-    pub(crate) fn apply(&mut self, fault: Fault) -> Result<(), StartError> {
+    pub fn apply(&mut self, fault: Fault) -> Result<(), StartError> {
         let now = self.now();
         match fault {
             Fault::Pause(node) => self.pause(node),
@@ -85,6 +98,7 @@ impl Cluster {
             Fault::Crash(node) => self.crash(node),
             Fault::Restart(node) => return self.recover(node),
             Fault::Wipe(node) => self.wipe(node),
+            Fault::Destroy(node) => self.destroy(node),
             Fault::LoseLog(node, loss) => self.lose_log(node, loss),
             Fault::Disk(node, fault) => self.change_disk(node, fault),
             Fault::Clock(node, fault) => self.set_clock(node, |clock| match fault {
@@ -92,6 +106,7 @@ impl Cluster {
                 ClockFault::Drift(ppm) => clock.set_drift(now, ppm),
                 ClockFault::Strobe(strobe) => clock.set_strobe(strobe),
             }),
+            Fault::ResetClock(node) => self.reset_clock(node),
             Fault::Network(id, fault) => self.network_mut().add_fault(id, fault),
             Fault::EndNetwork(id) => self.network_mut().remove_fault(id),
             Fault::HealNetwork => self.network_mut().heal(),
@@ -102,7 +117,7 @@ impl Cluster {
     }
 
     /// Applies a fault, and leaves a node down if it cannot restart.
-    pub(crate) fn inject(&mut self, fault: Fault) {
+    pub fn inject(&mut self, fault: Fault) {
         let _ = self.apply(fault);
     }
 

@@ -11,7 +11,7 @@ use ringlab_core::time::Instant;
 
 use crate::world::random::SimRng;
 
-pub(crate) use degradation::Degradation;
+pub use degradation::Degradation;
 pub use fault::{Endpoint, LinkSelector, NetworkFault};
 
 #[cfg(test)]

@@ -5,11 +5,11 @@ use std::time::Duration;
 use ringlab_core::ring::NodeId;
 use ringlab_core::time::Instant;
 
-use super::{Fault, NodeIndex, OneIn};
+use super::{NodeIndex, OneIn, ScriptedFault};
 use crate::world::clock::Strobe;
 use crate::world::cluster::{Cluster, Node};
 use crate::world::disk::MILLION;
-use crate::world::fault::{ClockFault, DiskFault, Fault as WorldFault};
+use crate::world::fault::{ClockFault, DiskFault, Fault};
 use crate::world::network::{Endpoint, LinkSelector, NetworkFault};
 
 /// The size of a strobing clock's jumps.
@@ -48,7 +48,7 @@ pub enum ActiveFault {
     Strobing(NodeId),
 }
 
-impl Fault {
+impl ScriptedFault {
     /// Starts the fault for `duration`. `number` must be unique among faults.
     ///
     /// Returns a deadline and the active fault. At the deadline the caller must call
@@ -77,28 +77,22 @@ impl Fault {
         nodes: &[NodeId],
         number: u32,
         until: Instant,
-    ) -> Option<(WorldFault, Option<ActiveFault>)> {
+    ) -> Option<(Fault, Option<ActiveFault>)> {
         let node = |index: NodeIndex| nodes[index.0 as usize % nodes.len()];
         let disk = |index, fault, active: fn(NodeId) -> ActiveFault| {
-            (WorldFault::Disk(node(index), fault), active(node(index)))
+            (Fault::Disk(node(index), fault), active(node(index)))
         };
-        let clock = |index, fault| WorldFault::Clock(node(index), fault);
+        let clock = |index, fault| Fault::Clock(node(index), fault);
         let ppm = |OneIn(count)| MILLION / count;
         let (fault, active) = match self {
             Self::Reset(one, other) => {
-                return Some((WorldFault::ResetConnection(node(one), node(other)), None));
+                return Some((Fault::ResetConnection(node(one), node(other)), None));
             }
-            Self::Wipe(index) => return Some((WorldFault::Wipe(node(index)), None)),
-            Self::Pause(index) => (
-                WorldFault::Pause(node(index)),
-                ActiveFault::Paused(node(index)),
-            ),
-            Self::Crash(index) => (
-                WorldFault::Crash(node(index)),
-                ActiveFault::Down(node(index)),
-            ),
+            Self::Wipe(index) => return Some((Fault::Wipe(node(index)), None)),
+            Self::Pause(index) => (Fault::Pause(node(index)), ActiveFault::Paused(node(index))),
+            Self::Crash(index) => (Fault::Crash(node(index)), ActiveFault::Down(node(index))),
             Self::RestartLoop(index, after) => (
-                WorldFault::Crash(node(index)),
+                Fault::Crash(node(index)),
                 ActiveFault::Restarting(node(index), after, until),
             ),
             Self::PowerCut(index, after) => {
@@ -147,7 +141,7 @@ impl Fault {
                 (clock(index, strobe), ActiveFault::Strobing(node(index)))
             }
             _ => (
-                WorldFault::Network(number, self.network_fault(nodes, until)?),
+                Fault::Network(number, self.network_fault(nodes, until)?),
                 ActiveFault::Trouble(number),
             ),
         };
@@ -212,17 +206,17 @@ impl ActiveFault {
             return None;
         }
         restart(cluster, node);
-        cluster.inject(WorldFault::Disk(node, DiskFault::PowerCut(after)));
+        cluster.inject(Fault::Disk(node, DiskFault::PowerCut(after)));
         Some(until.min(now + RESTART_EVERY))
     }
 
     /// Ends the fault. Safe to call even if the target node has been removed.
     pub fn end(self, cluster: &mut Cluster) {
         use ClockFault::{Drift, Jump};
-        use WorldFault::{Clock, Disk};
+        use Fault::{Clock, Disk};
         match self {
-            Self::Trouble(number) => cluster.inject(WorldFault::EndNetwork(number)),
-            Self::Paused(node) => cluster.inject(WorldFault::Resume(node)),
+            Self::Trouble(number) => cluster.inject(Fault::EndNetwork(number)),
+            Self::Paused(node) => cluster.inject(Fault::Resume(node)),
             Self::Down(node) | Self::Restarting(node, ..) => restart(cluster, node),
             Self::SlowDisk(node) => cluster.inject(Disk(node, DiskFault::Slow(1))),
             Self::FullDisk(node) => cluster.inject(Disk(node, DiskFault::Capacity(u64::MAX))),
@@ -249,7 +243,7 @@ impl ActiveFault {
 /// Crashes a node, if it is running, and restarts it. If a disk fault prevents recovery, the node
 /// stays down until that fault ends.
 fn restart(cluster: &mut Cluster, node: NodeId) {
-    cluster.inject(WorldFault::Crash(node));
-    cluster.inject(WorldFault::Disk(node, DiskFault::RestorePower));
-    cluster.inject(WorldFault::Restart(node));
+    cluster.inject(Fault::Crash(node));
+    cluster.inject(Fault::Disk(node, DiskFault::RestorePower));
+    cluster.inject(Fault::Restart(node));
 }

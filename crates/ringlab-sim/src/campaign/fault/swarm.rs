@@ -3,61 +3,61 @@
 
 use std::time::Duration;
 
-use super::{Fault, NodeIndex, OneIn, Shape};
+use super::{NodeIndex, OneIn, ScriptedFault, Shape};
 use crate::world::random::SimRng;
 
 /// A kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
-    /// [`Fault::Loss`].
+    /// [`ScriptedFault::Loss`].
     Loss,
-    /// [`Fault::Doubling`].
+    /// [`ScriptedFault::Doubling`].
     Doubling,
-    /// [`Fault::Corruption`].
+    /// [`ScriptedFault::Corruption`].
     Corruption,
-    /// [`Fault::Reordering`].
+    /// [`ScriptedFault::Reordering`].
     Reordering,
-    /// [`Fault::Clog`].
+    /// [`ScriptedFault::Clog`].
     Clog,
-    /// [`Fault::Reset`].
+    /// [`ScriptedFault::Reset`].
     Reset,
-    /// [`Fault::SlowLink`].
+    /// [`ScriptedFault::SlowLink`].
     SlowLink,
-    /// [`Fault::OneWay`].
+    /// [`ScriptedFault::OneWay`].
     OneWay,
-    /// [`Fault::Partition`].
+    /// [`ScriptedFault::Partition`].
     Partition,
-    /// [`Fault::ClientLoss`].
+    /// [`ScriptedFault::ClientLoss`].
     ClientLoss,
-    /// [`Fault::Pause`].
+    /// [`ScriptedFault::Pause`].
     Pause,
-    /// [`Fault::Crash`].
+    /// [`ScriptedFault::Crash`].
     Crash,
-    /// [`Fault::PowerCut`].
+    /// [`ScriptedFault::PowerCut`].
     PowerCut,
-    /// [`Fault::RestartLoop`].
+    /// [`ScriptedFault::RestartLoop`].
     RestartLoop,
-    /// [`Fault::SlowDisk`].
+    /// [`ScriptedFault::SlowDisk`].
     SlowDisk,
-    /// [`Fault::FullDisk`].
+    /// [`ScriptedFault::FullDisk`].
     FullDisk,
-    /// [`Fault::WriteErrors`].
+    /// [`ScriptedFault::WriteErrors`].
     WriteErrors,
-    /// [`Fault::ReadErrors`].
+    /// [`ScriptedFault::ReadErrors`].
     ReadErrors,
-    /// [`Fault::FlippedBits`].
+    /// [`ScriptedFault::FlippedBits`].
     FlippedBits,
-    /// [`Fault::MisdirectedWrites`].
+    /// [`ScriptedFault::MisdirectedWrites`].
     MisdirectedWrites,
-    /// [`Fault::LyingSyncs`].
+    /// [`ScriptedFault::LyingSyncs`].
     LyingSyncs,
-    /// [`Fault::Wipe`].
+    /// [`ScriptedFault::Wipe`].
     Wipe,
-    /// [`Fault::Skew`].
+    /// [`ScriptedFault::Skew`].
     Skew,
-    /// [`Fault::Drift`].
+    /// [`ScriptedFault::Drift`].
     Drift,
-    /// [`Fault::Strobe`].
+    /// [`ScriptedFault::Strobe`].
     Strobe,
 }
 
@@ -100,51 +100,51 @@ impl Kind {
     ];
 
     /// Generates a fault of this kind with random parameters.
-    fn draw(self, rng: &mut SimRng) -> Fault {
+    fn draw(self, rng: &mut SimRng) -> ScriptedFault {
         let mut pick_node = || NodeIndex(rng.up_to(63));
         let (node, other) = (pick_node(), pick_node());
         let one_in = OneIn(2 + rng.up_to(38));
         let times = 2 + rng.up_to(98);
         match self {
-            Self::Loss => Fault::Loss(one_in),
-            Self::Doubling => Fault::Doubling(one_in),
-            Self::Corruption => Fault::Corruption(one_in),
+            Self::Loss => ScriptedFault::Loss(one_in),
+            Self::Doubling => ScriptedFault::Doubling(one_in),
+            Self::Corruption => ScriptedFault::Corruption(one_in),
             Self::Reordering => {
                 let extra = Duration::from_millis(1 + u64::from(rng.up_to(400)));
-                Fault::Reordering(one_in, extra)
+                ScriptedFault::Reordering(one_in, extra)
             }
-            Self::Clog => Fault::Clog(node, other),
-            Self::Reset => Fault::Reset(node, other),
-            Self::SlowLink => Fault::SlowLink(node, times),
-            Self::OneWay => Fault::OneWay(node, other),
+            Self::Clog => ScriptedFault::Clog(node, other),
+            Self::Reset => ScriptedFault::Reset(node, other),
+            Self::SlowLink => ScriptedFault::SlowLink(node, times),
+            Self::OneWay => ScriptedFault::OneWay(node, other),
             Self::Partition => {
                 let shape = rng.up_to(Shape::ALL.len() as u32 - 1) as usize;
-                Fault::Partition(Shape::ALL[shape], node)
+                ScriptedFault::Partition(Shape::ALL[shape], node)
             }
-            Self::ClientLoss => Fault::ClientLoss(one_in),
-            Self::Pause => Fault::Pause(node),
-            Self::Crash => Fault::Crash(node),
-            Self::PowerCut => Fault::PowerCut(node, 1 + rng.up_to(63)),
-            Self::RestartLoop => Fault::RestartLoop(node, 1 + rng.up_to(63)),
-            Self::SlowDisk => Fault::SlowDisk(node, times * 10),
-            Self::FullDisk => Fault::FullDisk(node),
-            Self::WriteErrors => Fault::WriteErrors(node, one_in),
-            Self::ReadErrors => Fault::ReadErrors(node, one_in),
-            Self::FlippedBits => Fault::FlippedBits(node, one_in),
-            Self::MisdirectedWrites => Fault::MisdirectedWrites(node, one_in),
-            Self::LyingSyncs => Fault::LyingSyncs(node),
-            Self::Wipe => Fault::Wipe(node),
+            Self::ClientLoss => ScriptedFault::ClientLoss(one_in),
+            Self::Pause => ScriptedFault::Pause(node),
+            Self::Crash => ScriptedFault::Crash(node),
+            Self::PowerCut => ScriptedFault::PowerCut(node, 1 + rng.up_to(63)),
+            Self::RestartLoop => ScriptedFault::RestartLoop(node, 1 + rng.up_to(63)),
+            Self::SlowDisk => ScriptedFault::SlowDisk(node, times * 10),
+            Self::FullDisk => ScriptedFault::FullDisk(node),
+            Self::WriteErrors => ScriptedFault::WriteErrors(node, one_in),
+            Self::ReadErrors => ScriptedFault::ReadErrors(node, one_in),
+            Self::FlippedBits => ScriptedFault::FlippedBits(node, one_in),
+            Self::MisdirectedWrites => ScriptedFault::MisdirectedWrites(node, one_in),
+            Self::LyingSyncs => ScriptedFault::LyingSyncs(node),
+            Self::Wipe => ScriptedFault::Wipe(node),
             Self::Skew => {
                 let micros = i64::from(rng.up_to(10_000_000));
-                Fault::Skew(node, micros - 5_000_000)
+                ScriptedFault::Skew(node, micros - 5_000_000)
             }
             Self::Drift => {
                 let ppm = rng.up_to(400_000).cast_signed();
-                Fault::Drift(node, ppm - 200_000)
+                ScriptedFault::Drift(node, ppm - 200_000)
             }
             Self::Strobe => {
                 let every = Duration::from_millis(10 + u64::from(rng.up_to(990)));
-                Fault::Strobe(node, every)
+                ScriptedFault::Strobe(node, every)
             }
         }
     }
@@ -184,7 +184,7 @@ impl Swarm {
     }
 
     /// Generates a fault and its duration, or returns `None` if no kinds are enabled.
-    pub fn fault(&self, rng: &mut SimRng) -> Option<(Fault, Duration)> {
+    pub fn fault(&self, rng: &mut SimRng) -> Option<(ScriptedFault, Duration)> {
         let last = u32::try_from(self.kinds.len()).ok()?.checked_sub(1)?;
         let kind = self.kinds[rng.up_to(last) as usize];
         let max = u32::try_from(self.max_duration.as_millis()).unwrap_or(u32::MAX);

@@ -99,7 +99,7 @@ fn reset_drops_messages_in_flight() {
     while !cluster.has_messages_in_flight() {
         assert!(cluster.step(START_TIME + Duration::from_secs(1)));
     }
-    let reset = Fault::Reset(NodeIndex(0), NodeIndex(1));
+    let reset = ScriptedFault::Reset(NodeIndex(0), NodeIndex(1));
     assert_eq!(reset.begin(&mut cluster, 1, Duration::ZERO), None);
     assert_eq!(
         cluster.network().fault_counts().lost,
@@ -112,7 +112,7 @@ fn reset_drops_messages_in_flight() {
 fn restart_loop_ends_with_node_running() {
     let mut cluster = cluster();
     let duration = Duration::from_secs(2);
-    let restarts = Fault::RestartLoop(NodeIndex(1), 1_000);
+    let restarts = ScriptedFault::RestartLoop(NodeIndex(1), 1_000);
     let (mut next, ongoing) = restarts.begin(&mut cluster, 1, duration).unwrap();
     let mut cycles = 1;
     loop {

@@ -13,6 +13,7 @@ use crate::campaign::oracle::KeyHistory;
 use crate::campaign::workload::api::{
     ApiKey, Call, CallRecord, LONG_TTL_SECONDS, Quorums, Replaces, Restart, placement,
 };
+use crate::world::fault::Fault;
 
 /// The time in which a healthy cluster usually answers.
 const CALL_TIME: Duration = Duration::from_millis(50);
@@ -42,7 +43,7 @@ impl Run<'_> {
         let replicas = placement(&self.cluster).map(|placement| placement.replicas(token));
         let node = replicas.and_then(|replicas| replicas.get(place as usize).copied());
         if let Some(node) = node.filter(|&node| self.cluster.is_up(node)) {
-            self.cluster.crash(node);
+            self.cluster.inject(Fault::Crash(node));
             self.restart_after(step, node, downtime);
         }
     }

@@ -221,7 +221,7 @@ fn catches_nodes_that_discard_the_tables_they_could_not_read() {
         let mut run = Run::new(&trial, None);
         run.run_safety_phase(&Keep::All);
         for id in run.cluster.nodes().map(Node::id).collect::<Vec<_>>() {
-            run.cluster.inject(WorldFault::Crash(id));
+            run.cluster.inject(Fault::Crash(id));
             let mut disk = run.cluster.disk(id).unwrap().clone();
             for name in disk.list().unwrap_or_default() {
                 if name.ends_with(".table") {

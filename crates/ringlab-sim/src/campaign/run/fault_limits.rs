@@ -6,7 +6,7 @@ use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::protocol::layout::Layout;
 
 use super::Run;
-use crate::campaign::fault::{Fault, NodeIndex};
+use crate::campaign::fault::{NodeIndex, ScriptedFault};
 use crate::campaign::script::MembershipAction;
 use crate::world::cluster::Node;
 
@@ -15,7 +15,7 @@ const REMOVED_MAX: usize = 1;
 
 impl Run<'_> {
     /// Returns the fault to inject, or `None` if it must be skipped.
-    pub(super) fn admit_fault(&mut self, fault: Fault) -> Option<Fault> {
+    pub(super) fn admit_fault(&mut self, fault: ScriptedFault) -> Option<ScriptedFault> {
         let Some(index) = fault.data_loss_target() else {
             return Some(fault);
         };
@@ -24,8 +24,10 @@ impl Run<'_> {
             // The operator has only one spare machine.
             return None;
         }
-        let loses_synced_data =
-            matches!(fault, Fault::LyingSyncs(_) | Fault::MisdirectedWrites(..));
+        let loses_synced_data = matches!(
+            fault,
+            ScriptedFault::LyingSyncs(_) | ScriptedFault::MisdirectedWrites(..)
+        );
         if loses_synced_data && self.may_lead(victim, 0) {
             return None;
         }

@@ -8,6 +8,7 @@ use ringlab_core::store::Event;
 
 use super::Run;
 use crate::world::cluster::{Node, Observed};
+use crate::world::fault::Fault;
 
 /// An interruption that waits for the next write.
 #[derive(Clone, Copy)]
@@ -57,7 +58,7 @@ impl Run<'_> {
             {
                 *issuer = Some(node);
                 for peer in self.cluster.nodes().map(Node::id).collect::<Vec<_>>() {
-                    self.cluster.reset_connection(node, peer);
+                    self.cluster.inject(Fault::ResetConnection(node, peer));
                 }
             }
             (
@@ -70,7 +71,7 @@ impl Run<'_> {
                 &Observed::Stored(node, _),
             ) if issuer == Some(node) => {
                 self.interruption = None;
-                self.cluster.crash(node);
+                self.cluster.inject(Fault::Crash(node));
                 self.restart_after(step, node, downtime);
             }
             _ => {}

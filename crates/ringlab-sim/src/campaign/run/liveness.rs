@@ -41,10 +41,10 @@ impl Run<'_> {
         }
         self.fail_reads(None, None);
         self.process_observations();
-        self.cluster.network_mut().heal();
+        self.cluster.inject(Fault::HealNetwork);
         let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
         for node in nodes {
-            self.cluster.reset_clock(node);
+            self.cluster.inject(Fault::ResetClock(node));
         }
         let arrival = self.cluster.last_arrival();
         self.in_flight_until = arrival.max(self.cluster.last_probe_deadline());
@@ -104,8 +104,8 @@ impl Run<'_> {
         let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
         let isolated = Endpoint::Node(nodes[self.trial.seed as usize % nodes.len()]);
         let (ways, one_in) = (LinkSelector::Of(isolated), 1);
-        let network = self.cluster.network_mut();
-        network.add_fault(u32::MAX, NetworkFault::Loses { ways, one_in });
+        let loss = NetworkFault::Loses { ways, one_in };
+        self.cluster.inject(Fault::Network(u32::MAX, loss));
         for key in 0..self.trial.setup.mix.keys.count() {
             let delete = Operation::Delete(key);
             self.users
@@ -114,7 +114,7 @@ impl Run<'_> {
         while !self.users.are_idle() {
             self.run_until(self.cluster.now() + POLL_INTERVAL);
         }
-        self.cluster.network_mut().remove_fault(u32::MAX);
+        self.cluster.inject(Fault::EndNetwork(u32::MAX));
         // A purge needs two confirmations a grace period apart, plus the rounds that request them.
         let now = self.cluster.now();
         self.run_until(now + grace * 5 / 2);
@@ -167,7 +167,7 @@ impl Run<'_> {
     /// recover; for any other node that is a violation.
     fn restart_all(&mut self) {
         for node in std::mem::take(&mut self.failed) {
-            self.cluster.crash(node);
+            self.cluster.inject(Fault::Crash(node));
         }
         let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
         for node in nodes {

@@ -195,7 +195,7 @@ impl Case {
         let (victim, index) = (self.victim, NodeIndex(self.victim.0));
         let lose = |suffix| {
             let kept_quarters = None;
-            WorldFault::LoseLog(
+            Fault::LoseLog(
                 victim,
                 LogLoss {
                     suffix,
@@ -208,7 +208,7 @@ impl Case {
             assert!(disk.damage_tables(is_unreadable) > 0, "{self:?}");
         };
         match self.damage {
-            Damage::Wipe | Damage::DeadNode => run.cluster.inject(WorldFault::Wipe(victim)),
+            Damage::Wipe | Damage::DeadNode => run.cluster.inject(Fault::Wipe(victim)),
             Damage::Restore => run.cluster.restore(victim, backup, true),
             Damage::RestoreWithBadSector => {
                 run.cluster.restore(victim, backup, true);
@@ -223,9 +223,9 @@ impl Case {
                 run.cluster.command(victim, AdminCommand::Repair);
                 let (ways, one_in) = (LinkSelector::Of(Endpoint::Node(victim)), 1);
                 run.cluster
-                    .inject(WorldFault::Network(0, NetworkFault::Loses { ways, one_in }));
+                    .inject(Fault::Network(0, NetworkFault::Loses { ways, one_in }));
                 wait(run, DOWNTIME);
-                run.cluster.inject(WorldFault::EndNetwork(0));
+                run.cluster.inject(Fault::EndNetwork(0));
             }
             Damage::SectorOutage => run.fail_reads(Some(index), Some(ReadOutage::Sectors)),
             Damage::DiskOutage => run.fail_reads(Some(index), Some(ReadOutage::AllFiles)),

@@ -17,7 +17,7 @@ impl Run<'_> {
                 // It was started on its empty disk, and refills itself.
                 self.dead = None;
             } else {
-                self.cluster.crash(dead);
+                self.cluster.inject(Fault::Crash(dead));
                 self.replace(dead);
             }
         }
@@ -133,7 +133,7 @@ impl Run<'_> {
         match state.takeover(&lost, force) {
             Ok(Some(takeover)) => self.submit(takeover),
             Ok(None) if state.is_settled() && !state.members().contains_key(&dead) => {
-                self.cluster.destroy(dead);
+                self.cluster.inject(Fault::Destroy(dead));
                 self.is_dead_removed = true;
             }
             Ok(None) if state.is_settled() => {

@@ -12,6 +12,7 @@ use ringlab_core::time::Instant;
 
 use super::Run;
 use crate::campaign::checker::Check;
+use crate::world::fault::Fault;
 
 /// How often a server checks on its cluster.
 const SUPERVISION_INTERVAL: Duration = Duration::from_millis(250);
@@ -102,7 +103,7 @@ impl Run<'_> {
                 JoinProgress::Unannounced | JoinProgress::Announced => Some(joiner),
                 JoinProgress::Admitted => None,
                 JoinProgress::Failed => {
-                    self.cluster.destroy(id);
+                    self.cluster.inject(Fault::Destroy(id));
                     Some(Joiner::Offering(now + REJOIN_DELAY))
                 }
             },

@@ -141,7 +141,7 @@ fn catches_conditional_writes_that_are_not_ordered() {
 fn catches_values_that_expire_at_the_wrong_time() {
     let fast_clock = |run: &mut Run<'_>| {
         let jump = ClockFault::Jump(1_000_000);
-        run.cluster.inject(WorldFault::Clock(NodeId(0), jump));
+        run.cluster.inject(Fault::Clock(NodeId(0), jump));
     };
     assert!(is_caught("expired early", fast_clock));
     assert!(is_caught("should have expired", fast_clock));

@@ -7,7 +7,7 @@ use ringlab_core::store::model::settings::Setting;
 use ringlab_core::store::model::settings::Setting::{N, R, W};
 
 use super::{SALT, SMALL_MEMTABLE_BYTES, Trial, TrialAction};
-use crate::campaign::fault::Fault;
+use crate::campaign::fault::ScriptedFault;
 use crate::campaign::script::{Action, Choice, Recipients};
 use crate::campaign::settings_bounds::SettingsBounds;
 use crate::campaign::workload::Keys;
@@ -153,7 +153,10 @@ fn suits_api_trial(action: TrialAction) -> bool {
         // One process has one clock, and delivers no message twice.
         TrialAction::Script(Action::Fault(fault, _)) => !matches!(
             fault,
-            Fault::Skew(..) | Fault::Drift(..) | Fault::Strobe(..) | Fault::Doubling(_)
+            ScriptedFault::Skew(..)
+                | ScriptedFault::Drift(..)
+                | ScriptedFault::Strobe(..)
+                | ScriptedFault::Doubling(_)
         ),
         // Last-writer-wins may discard an acknowledged write.
         TrialAction::Script(Action::Choose(Choice(values), _)) => {

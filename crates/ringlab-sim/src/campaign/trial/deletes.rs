@@ -6,7 +6,7 @@ use std::time::Duration;
 use ringlab_core::store::model::settings::{HintSettings, Setting, Strictness};
 
 use super::{SALT, Trial, TrialAction, draw_node};
-use crate::campaign::fault::{Fault, NodeIndex};
+use crate::campaign::fault::{NodeIndex, ScriptedFault};
 use crate::campaign::script::{Action, Choice};
 use crate::campaign::workload::api::Restart;
 use crate::campaign::workload::{Operation, Size};
@@ -106,7 +106,7 @@ impl Trial {
 }
 
 const fn crash(node: NodeIndex, downtime: Duration) -> TrialAction {
-    TrialAction::Script(Action::Fault(Fault::Crash(node), downtime))
+    TrialAction::Script(Action::Fault(ScriptedFault::Crash(node), downtime))
 }
 
 const fn operate(operation: Operation) -> TrialAction {

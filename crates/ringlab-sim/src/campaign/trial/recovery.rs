@@ -6,7 +6,7 @@ use std::time::Duration;
 use ringlab_core::store::model::settings::{Setting, Strictness};
 
 use super::{SALT, SMALL_MEMTABLE_BYTES, Trial, TrialAction, draw_log_loss, draw_node};
-use crate::campaign::fault::{Fault, NodeIndex};
+use crate::campaign::fault::{NodeIndex, ScriptedFault};
 use crate::campaign::script::{Action, Choice, MembershipAction};
 use crate::campaign::workload::{Operation, Size};
 use crate::world::disk::ReadOutage;
@@ -166,7 +166,7 @@ impl Trial {
     fn keep_noticeable_faults(&mut self, is_allowed: impl Fn(Setting) -> bool) {
         self.steps.retain(|(_, action)| match action {
             TrialAction::Script(Action::Fault(fault, _)) => {
-                matches!(fault, Fault::Wipe(_)) || fault.data_loss_target().is_none()
+                matches!(fault, ScriptedFault::Wipe(_)) || fault.data_loss_target().is_none()
             }
             TrialAction::Script(Action::Choose(Choice(values), _)) => {
                 values.iter().all(|&(setting, _)| is_allowed(setting))

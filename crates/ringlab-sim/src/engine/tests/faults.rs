@@ -426,7 +426,7 @@ fn joining_node_is_subject_to_partition() {
     engine.handle(add(1));
     let link = (Endpoint::Node(NodeId(9)), Endpoint::Node(NodeId(3)));
     let (now, mut rng) = (engine.now(), SimRng::new(1));
-    let network = engine.cluster.network_mut();
+    let mut network = engine.cluster.network().clone();
     assert_eq!(network.arrivals(link, 1, now, &mut rng), [None, None]);
 }
 

@@ -10,7 +10,7 @@ use crate::world::network::Network;
 
 impl Cluster {
     /// Returns the network, for adding and removing faults.
-    pub const fn network_mut(&mut self) -> &mut Network {
+    pub(in crate::world) const fn network_mut(&mut self) -> &mut Network {
         &mut self.network
     }
 
@@ -21,7 +21,7 @@ impl Cluster {
     }
 
     /// Drops the messages in flight between two nodes, in both directions.
-    pub fn reset_connection(&mut self, a: NodeId, b: NodeId) {
+    pub(in crate::world) fn reset_connection(&mut self, a: NodeId, b: NodeId) {
         let is_lost = |event: &ScheduledEvent| match event {
             ScheduledEvent::Input(to, input) => {
                 messages_in(input).is_some_and(|(from, _)| [(a, b), (b, a)].contains(&(from, *to)))
@@ -41,14 +41,14 @@ impl Cluster {
     }
 
     /// Pauses a node. All its inputs are queued, including timers and disk syncs.
-    pub fn pause(&mut self, node: NodeId) {
+    pub(in crate::world) fn pause(&mut self, node: NodeId) {
         if self.hosts.contains_key(&node) {
             self.pauses.begin(node, self.now);
         }
     }
 
     /// Resumes a paused node and delivers its queued inputs in order.
-    pub fn resume(&mut self, node: NodeId) {
+    pub(in crate::world) fn resume(&mut self, node: NodeId) {
         let Some((since, queued)) = self.pauses.end(node) else {
             return;
         };
@@ -78,13 +78,13 @@ impl Cluster {
     }
 
     /// Modifies a node's clock and reschedules its timers accordingly.
-    pub fn set_clock(&mut self, node: NodeId, change: impl FnOnce(&mut Clock)) {
+    pub(in crate::world) fn set_clock(&mut self, node: NodeId, change: impl FnOnce(&mut Clock)) {
         self.clocks.modify(node, change);
         self.reschedule_timers(node);
     }
 
     /// Resets a node's clock to the simulated time.
-    pub fn reset_clock(&mut self, node: NodeId) {
+    pub(in crate::world) fn reset_clock(&mut self, node: NodeId) {
         if self.clocks.reset(node) {
             self.reschedule_timers(node);
         }

@@ -90,7 +90,7 @@ impl Cluster {
     /// The node loses its timers and possibly its unsynced data, and its pending requests go
     /// unanswered. Until it restarts, its inputs are dropped and [`node`](Self::node) returns its
     /// state at the time of the crash.
-    pub fn crash(&mut self, node: NodeId) {
+    pub(in crate::world) fn crash(&mut self, node: NodeId) {
         let Some(host) = self.hosts.get_mut(&node).filter(|host| !host.is_down) else {
             return;
         };
@@ -107,7 +107,7 @@ impl Cluster {
 
     /// Crashes a node and erases its disk. After a restart it has no layout, although the other
     /// nodes still consider it a member. Does nothing for an unknown node.
-    pub fn wipe(&mut self, node: NodeId) {
+    pub(in crate::world) fn wipe(&mut self, node: NodeId) {
         self.crash(node);
         if let Some(host) = self.hosts.get_mut(&node) {
             host.disk.borrow_mut().wipe();
@@ -137,7 +137,7 @@ impl Cluster {
     }
 
     /// Crashes a node and removes it from the simulation, along with its disk.
-    pub fn destroy(&mut self, node: NodeId) {
+    pub(in crate::world) fn destroy(&mut self, node: NodeId) {
         self.crash(node);
         self.remove_hosts(|other| other.id() == node);
     }
@@ -160,7 +160,7 @@ impl Cluster {
     }
 
     /// Sets the factor by which a node's disk latency is multiplied.
-    pub fn slow_disk(&mut self, node: NodeId, factor: u32) {
+    pub(in crate::world) fn slow_disk(&mut self, node: NodeId, factor: u32) {
         self.disks.slow_down(node, factor);
     }
 

@@ -29,7 +29,7 @@ impl Cluster {
     /// # Errors
     ///
     /// Fails if the disk is refused or the node cannot recover its state. It then stays down.
-    pub fn recover(&mut self, id: NodeId) -> Result<(), StartError> {
+    pub(in crate::world) fn recover(&mut self, id: NodeId) -> Result<(), StartError> {
         let mut options = self.start_options(id);
         options.peers = self.contacts();
         self.recover_with(&options)

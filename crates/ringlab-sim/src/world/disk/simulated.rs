@@ -94,11 +94,11 @@ pub struct DiskFaultCounts {
 
 /// What a log cleaner or a careless operator does to a node's files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct LogLoss {
+pub struct LogLoss {
     /// The suffix of the affected files.
-    pub(crate) suffix: &'static str,
+    pub suffix: &'static str,
     /// How much of each file is left, or `None` if it is deleted.
-    pub(crate) kept_quarters: Option<u32>,
+    pub kept_quarters: Option<u32>,
 }
 
 impl fmt::Display for LogLoss {
@@ -136,7 +136,7 @@ pub struct SimulatedDisk {
 
 /// Reads that fail for a time, although every byte is intact.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ReadOutage {
+pub enum ReadOutage {
     /// No file can be opened or read.
     AllFiles,
     /// No table can, as when another user owns them.

@@ -9,7 +9,7 @@ use crate::world::random::SimRng;
 
 /// How much worse than normal the links between nodes are. The default changes nothing.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Degradation {
+pub struct Degradation {
     pub(crate) loss_percent: u32,
     pub(crate) delay_ms: u32,
     /// A further delay in milliseconds for messages to or from these nodes.

@@ -13,6 +13,7 @@ use ringlab_sim::world::network::NetworkFault;
 
 use super::setup::{DISK_JITTER, TAIL_LATENCY, spec};
 use super::{Bug, Invariant, TestCluster};
+use ringlab_sim::world::fault::Fault;
 
 const LATENCY_FAULT_ID: u32 = 0;
 const PARTITION_FAULT_ID: u32 = 1;
@@ -84,7 +85,7 @@ impl TestCluster {
     }
 
     pub(crate) fn crash(&mut self, node: NodeId) {
-        self.drive(|cluster| cluster.crash(node));
+        self.drive(|cluster| cluster.inject(Fault::Crash(node)));
     }
 
     /// Restarts a crashed node. A failed recovery counts as a loss of acknowledged data.
@@ -106,7 +107,7 @@ impl TestCluster {
     }
 
     pub(crate) fn recover(&mut self, node: NodeId) -> Result<(), StartError> {
-        self.drive(|cluster| cluster.recover(node))
+        self.drive(|cluster| cluster.apply(Fault::Restart(node)))
     }
 
     pub(crate) fn roll_back(&mut self, node: NodeId, copy: SimulatedDisk) {
@@ -114,7 +115,7 @@ impl TestCluster {
     }
 
     pub(crate) fn wipe(&mut self, node: NodeId) {
-        self.drive(|cluster| cluster.wipe(node));
+        self.drive(|cluster| cluster.inject(Fault::Wipe(node)));
     }
 
     /// Crashes a node permanently. Clients and checks ignore it from now on.
@@ -127,15 +128,15 @@ impl TestCluster {
 
     /// Removes a node from the simulation.
     pub(crate) fn destroy(&mut self, node: NodeId) {
-        self.drive(|cluster| cluster.destroy(node));
+        self.drive(|cluster| cluster.inject(Fault::Destroy(node)));
     }
 
     pub(crate) fn pause(&mut self, node: NodeId) {
-        self.inner.pause(node);
+        self.inner.inject(Fault::Pause(node));
     }
 
     pub(crate) fn resume(&mut self, node: NodeId) {
-        self.drive(|cluster| cluster.resume(node));
+        self.drive(|cluster| cluster.inject(Fault::Resume(node)));
     }
 
     pub(crate) fn drop_timer(&mut self, node: NodeId, timer: TimerId) {
@@ -151,9 +152,7 @@ impl TestCluster {
     pub(crate) fn cut(&mut self, from: NodeId, to: NodeId) {
         self.cut_links.insert((from, to));
         let fault = NetworkFault::Cuts(self.cut_links.iter().copied().collect());
-        self.inner
-            .network_mut()
-            .add_fault(PARTITION_FAULT_ID, fault);
+        self.inner.inject(Fault::Network(PARTITION_FAULT_ID, fault));
     }
 
     /// Disconnects each of `nodes` from clients and existing nodes, and restores all other links.
@@ -173,9 +172,9 @@ impl TestCluster {
     pub(crate) fn heal(&mut self) {
         self.cut_links.clear();
         self.isolated.clear();
-        let network = self.inner.network_mut();
-        network.heal();
-        network.add_fault(LATENCY_FAULT_ID, TAIL_LATENCY);
+        self.inner.inject(Fault::HealNetwork);
+        self.inner
+            .inject(Fault::Network(LATENCY_FAULT_ID, TAIL_LATENCY));
         self.update_coordinators();
     }
 }

@@ -258,7 +258,7 @@ fn a_watch_reports_no_write_that_the_new_replicas_lack() {
         .primary(key.key().token())
         .unwrap();
     run.next_supervision = None;
-    run.cluster.crash(new_owner);
+    run.cluster.inject(Fault::Crash(new_owner));
     for call in [PUT, Call::Get, Call::Watch] {
         run.call_api(key, call);
         wait(&mut run);
@@ -283,14 +283,16 @@ fn put_after_stale_get(run: &mut Run<'_>, first_missed: usize) {
     run.next_supervision = None;
     for (index, call) in [put(8, Replaces::Current), TOUCH].into_iter().enumerate() {
         if index == first_missed {
-            run.cluster.crash(NodeId(0));
+            run.cluster.inject(Fault::Crash(NodeId(0)));
         }
         wait(run);
         run.call_api(key, call);
         wait(run);
     }
     let others = [1, 2].map(NodeId);
-    others.into_iter().for_each(|node| run.cluster.crash(node));
+    others
+        .into_iter()
+        .for_each(|node| run.cluster.inject(Fault::Crash(node)));
     run.cluster.inject(Fault::Restart(NodeId(0)));
     wait(run);
     let mut one = Quorums::default();

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use ringlab_core::store::model::settings::{Setting, Settings};
 
-use crate::campaign::fault::{Fault, NodeIndex};
+use crate::campaign::fault::{NodeIndex, ScriptedFault};
 use crate::campaign::script::{Action, Choice, Keep, MembershipAction, Recipients};
 use crate::campaign::trial::{Trial, TrialAction};
 use crate::campaign::workload::{Operation, Size};
@@ -29,7 +29,7 @@ const JOIN: TrialAction = change(MembershipAction::Join {
 const LEAVE: TrialAction = change(MembershipAction::Leave(NodeIndex(3)));
 /// Holds up a change for a second, after all other nodes have acknowledged its announcement.
 const STALL: TrialAction = TrialAction::Script(Action::Fault(
-    Fault::Pause(NodeIndex(2)),
+    ScriptedFault::Pause(NodeIndex(2)),
     Duration::from_secs(1),
 ));
 

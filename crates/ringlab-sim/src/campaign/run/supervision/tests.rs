@@ -83,7 +83,7 @@ fn the_last_resort_removes_a_joiner_that_is_gone_before_its_cancelled_change_end
     run.cluster.inject(Fault::Pause(NodeId(2)));
     wait(&mut run, 1);
     run.submit(run.cluster_state().cancellation().unwrap());
-    run.cluster.destroy(NodeId(3));
+    run.cluster.inject(Fault::Destroy(NodeId(3)));
     run.joiners.clear();
     run.cluster.inject(Fault::Resume(NodeId(2)));
 
@@ -98,7 +98,7 @@ fn the_last_resort_removes_a_joiner_that_is_gone_before_its_cancelled_change_end
 fn the_remedy_for_a_stopped_joiner_is_to_cancel_its_join() {
     let trial = quiet_trial();
     let mut run = run_with_joiner(&trial);
-    run.cluster.crash(NodeId(3));
+    run.cluster.inject(Fault::Crash(NodeId(3)));
     wait(&mut run, 1);
     let remedy = run.cluster_state().remedy().unwrap();
     assert!(remedy.contains("`ringlab node cancel`"), "{remedy}");
@@ -115,6 +115,6 @@ fn a_joiner_that_no_change_lists_gives_up_only_while_a_member_runs() {
     };
     assert_eq!(progress(&run, 10), JoinProgress::Unannounced);
     assert_eq!(progress(&run, 60), JoinProgress::Failed);
-    (0..3).for_each(|id| run.cluster.crash(NodeId(id)));
+    (0..3).for_each(|id| run.cluster.inject(Fault::Crash(NodeId(id))));
     assert_eq!(progress(&run, 60), JoinProgress::Unannounced);
 }

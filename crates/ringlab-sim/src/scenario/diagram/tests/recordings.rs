@@ -18,6 +18,7 @@ use ringlab_core::store::{Event, Outcome, RequestId};
 
 use super::Diagram;
 use crate::world::cluster::{Cluster, Detail, InitialState, Observed};
+use crate::world::fault::Fault;
 use crate::world::origin::START_TIME;
 use crate::world::settings::SMALL_SETTINGS;
 
@@ -159,10 +160,10 @@ impl Recorder {
     /// Writes the key while one replica is down, then restarts and returns that replica.
     fn put_with_replica_down(&mut self, text: &str) -> NodeId {
         let stale = self.preference_order()[2];
-        self.cluster.crash(stale);
+        self.cluster.inject(Fault::Crash(stale));
         let coordinator = self.non_replica();
         self.put(coordinator, text);
-        self.cluster.recover(stale).unwrap();
+        self.cluster.apply(Fault::Restart(stale)).unwrap();
         self.drain();
         stale
     }
@@ -192,9 +193,9 @@ fn sloppy_put() -> Diagram {
     let mut recorder = Recorder::new(5, settings);
     let crashed = recorder.preference_order()[2];
     recorder.reset();
-    recorder.cluster.crash(crashed);
+    recorder.cluster.inject(Fault::Crash(crashed));
     recorder.put(recorder.non_replica(), "42");
-    recorder.cluster.recover(crashed).unwrap();
+    recorder.cluster.apply(Fault::Restart(crashed)).unwrap();
     recorder.diagram.note(crashed, "restarts from disk");
     recorder.run_until(|observation| {
         matches!(observation, Observed::Event(_, Event::HintRemoved { .. }))
