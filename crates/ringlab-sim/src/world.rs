@@ -6,7 +6,7 @@ pub mod disk;
 pub mod fault;
 pub mod history;
 pub mod network;
-pub(crate) mod origin;
+pub mod origin;
 pub mod random;
 pub mod schedule;
 pub mod settings;

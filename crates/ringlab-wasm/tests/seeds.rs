@@ -1,14 +1,14 @@
 //! Runs with random faults have the same histories as wasm32 as those that were recorded natively.
 #![cfg(target_arch = "wasm32")]
 
-use ringlab_sim::campaign::script::Keep;
-use ringlab_sim::campaign::trial::Trial;
+use ringlab_campaign::script::Keep;
+use ringlab_campaign::trial::Trial;
 use wasm_bindgen_test::wasm_bindgen_test;
 
 /// `RINGLAB_SEEDS=1000 cargo xtask seeds` checks every recorded history.
 #[wasm_bindgen_test]
 fn seeds_match_their_recordings() {
-    let digests = include_str!("../../ringlab-sim/data/histories.txt");
+    let digests = include_str!("../../ringlab-campaign/data/histories.txt");
     let seeds = option_env!("RINGLAB_SEEDS").unwrap_or("20");
     let seeds = seeds.parse().expect("RINGLAB_SEEDS must be a number");
     for (seed, digest) in (0..seeds).zip(digests.lines()) {

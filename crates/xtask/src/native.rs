@@ -34,7 +34,7 @@ impl Suite {
     fn of(executable: &Executable) -> Suite {
         match executable.folder.file_name().and_then(|name| name.to_str()) {
             Some("ringlab-core") => Suite::Core,
-            Some("ringlab-sim") => Suite::Simulator,
+            Some("ringlab-campaign" | "ringlab-sim") => Suite::Simulator,
             Some("ringlab-db" | "ringlab-server") => Suite::Server,
             Some("ringlab-cli") => Suite::Command,
             _ => Suite::Others,

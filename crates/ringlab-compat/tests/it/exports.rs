@@ -1,8 +1,8 @@
 //! Links and exported histories from earlier releases open with all their data.
 
+use ringlab_campaign::history_checker::check_history;
+use ringlab_campaign::operation_history::OperationHistory;
 use ringlab_core::store::model::settings::Setting;
-use ringlab_sim::campaign::history_checker::check_history;
-use ringlab_sim::campaign::operation_history::OperationHistory;
 use ringlab_sim::spec::{ClusterSpec, DatasetSpec, KeySource, Shape};
 
 /// Opens a link and checks the contents that both format versions share.

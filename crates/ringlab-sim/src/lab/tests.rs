@@ -1,6 +1,8 @@
 //! Helpers for tests that drive a lab through controls and frames.
 
 mod determinism;
+#[path = "../../../ringlab-core/tests/it/determinism_lints.rs"]
+mod determinism_lints;
 mod faults;
 mod health;
 mod held;

@@ -21,9 +21,7 @@ mod startup;
 mod successor;
 mod observation;
 pub(crate) mod packet;
-#[cfg(feature = "testing")]
-#[doc(hidden)]
-pub mod testing;
+mod testing;
 mod timers;
 mod wall_clocks;
 
@@ -56,8 +54,7 @@ use self::disks::Disks;
 pub(crate) use self::held::HOLD_STEP;
 use self::held::Holding;
 use self::hosts::Host;
-pub(crate) use self::interceptor::Interceptor;
-pub use self::interceptor::Tampered;
+pub use self::interceptor::{Interceptor, Tampered};
 use self::operator::Operator;
 use self::pauses::Pauses;
 use self::preloaded::Preloaded;

@@ -16,7 +16,7 @@ use crate::world::network::NetworkOptions;
 pub const START_TIME: Instant = Instant(1_000_000_000);
 
 /// Returns the spec of a node named `node-{id}` in the default zone.
-pub(crate) fn node_spec(id: u32, weight: Weight) -> NodeSpec {
+pub fn node_spec(id: u32, weight: Weight) -> NodeSpec {
     NodeSpec {
         id: NodeId(id),
         name: format!("node-{id}").parse().expect("valid node name"),
@@ -26,13 +26,13 @@ pub(crate) fn node_spec(id: u32, weight: Weight) -> NodeSpec {
 }
 
 /// Builds a ring of equally weighted nodes with ids `0..nodes`.
-pub(crate) fn uniform_ring(nodes: u32, virtual_nodes: u32) -> Ring {
+pub fn uniform_ring(nodes: u32, virtual_nodes: u32) -> Ring {
     let specs = (0..nodes).map(|id| node_spec(id, Weight::ONE));
     Ring::with_nodes(virtual_nodes, specs).expect("node ids and names are distinct")
 }
 
 /// Creates an empty cluster with constant network latency, and starts recording observations.
-pub(crate) fn steady_cluster(ring: Ring, settings: Settings) -> Cluster {
+pub fn steady_cluster(ring: Ring, settings: Settings) -> Cluster {
     let origin = InitialState {
         ring,
         settings,

@@ -41,7 +41,7 @@ pub(super) fn trained(checkout: &Checkout) -> Result<PathBuf, Failure> {
 fn build(checkout: &Checkout, target: &Path) -> Command {
     let mut cargo = checkout.cargo();
     cargo
-        .args(["build", "--release", "--package", "ringlab-sim"])
+        .args(["build", "--release", "--package", "ringlab-campaign"])
         .args(["--bin", NAME, "--target-dir"])
         .arg(target);
     cargo

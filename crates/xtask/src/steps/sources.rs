@@ -29,13 +29,15 @@ pub(crate) enum Sources {
     Everything,
 }
 
-pub(super) const SIMULATOR: Sources = Sources::Tests(&["crates/ringlab-sim/*.rs"]);
+pub(super) const SIMULATOR: Sources =
+    Sources::Tests(&["crates/ringlab-campaign/*.rs", "crates/ringlab-sim/*.rs"]);
 pub(super) const SERVER: Sources =
     Sources::Tests(&["crates/ringlab-db/*.rs", "crates/ringlab-server/*.rs"]);
 pub(super) const COMMAND: Sources = Sources::Tests(&["crates/ringlab-cli/*.rs"]);
 pub(super) const OTHER_CRATES: Sources = Sources::Tests(&[
     "*.rs",
     ":!crates/ringlab-bench",
+    ":!crates/ringlab-campaign",
     ":!crates/ringlab-cli",
     ":!crates/ringlab-db",
     ":!crates/ringlab-server",

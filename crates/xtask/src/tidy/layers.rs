@@ -38,18 +38,10 @@ const CRATES: &[(&str, &[&str])] = &[
     ("crates/ringlab-plan/src/", &["placement", "plan"]),
     (
         "crates/ringlab-sim/src/",
-        &[
-            "world",
-            "spec",
-            "dataset",
-            "engine",
-            "lab",
-            "campaign",
-            "campaign::run",
-            "campaign::shrink",
-            "scenario",
-        ],
+        &["world", "spec", "dataset", "engine", "lab", "scenario"],
     ),
+    // The empty path stands for all other modules.
+    ("crates/ringlab-campaign/src/", &["", "run", "shrink"]),
     (
         "crates/ringlab-db/src/",
         &[
@@ -181,7 +173,7 @@ fn check_file(file: &File, module: &str, layers: &[&str]) -> Vec<Violation> {
 
 fn layer_of(path: &str, layers: &[&str]) -> Option<usize> {
     (0..layers.len())
-        .filter(|&index| is_within(path, layers[index]))
+        .filter(|&index| layers[index].is_empty() || is_within(path, layers[index]))
         .max_by_key(|&index| layers[index].len())
 }
 
@@ -224,8 +216,8 @@ mod tests {
             ("ringlab-core/src/unlisted.rs", ""),
             ("ringlab-db/src/driver.rs", "use crate::cluster::Cluster;"),
             ("ringlab-server/src/http/keys.rs", "use crate::gate::Gate;"),
-            ("ringlab-sim/src/world/cluster.rs", "use crate::campaign;"),
-            ("ringlab-sim/src/campaign/checker.rs", "use super::run;"),
+            ("ringlab-sim/src/world/cluster.rs", "use crate::engine;"),
+            ("ringlab-campaign/src/checker.rs", "use super::run;"),
         ] {
             assert_eq!(violations(file, text), 1, "{file}: {text}");
         }

@@ -10,6 +10,7 @@ const INTERNAL: &[(&str, &[&str])] = &[
     ("ringlab", &["core", "plan"]),
     ("keyfile", &["core", "plan"]),
     ("sim", &["core", "keyfile"]),
+    ("campaign", &["core", "sim"]),
     ("disk", &["core"]),
     ("wire", &["core"]),
     ("db", &["client", "core", "disk", "wire"]),

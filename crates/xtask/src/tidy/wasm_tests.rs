@@ -4,7 +4,8 @@
 use super::Violation;
 use super::repository::{File, Repository};
 
-const PORTABLE: [&str; 4] = [
+const PORTABLE: [&str; 5] = [
+    "crates/ringlab-campaign/",
     "crates/ringlab-core/",
     "crates/ringlab-keyfile/",
     "crates/ringlab-plan/",

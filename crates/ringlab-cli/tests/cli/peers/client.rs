@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use fastrand::Rng;
-use ringlab_sim::campaign::workload::{OperationData, OperationRecord, OperationStatus};
+use ringlab_campaign::workload::{OperationData, OperationRecord, OperationStatus};
 use ureq::Agent;
 use ureq::http::{Request, Response};
 

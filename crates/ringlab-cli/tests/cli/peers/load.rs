@@ -8,9 +8,9 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use fastrand::Rng;
-use ringlab_sim::campaign::history_checker::check_history;
-use ringlab_sim::campaign::operation_history::OperationHistory;
-use ringlab_sim::campaign::workload::{OperationData, OperationRecord, OperationStatus};
+use ringlab_campaign::history_checker::check_history;
+use ringlab_campaign::operation_history::OperationHistory;
+use ringlab_campaign::workload::{OperationData, OperationRecord, OperationStatus};
 
 use super::client::Client;
 use super::processes::Urls;

@@ -1,4 +1,4 @@
-//! Placement invariants, labelled R1 to R6 as in the simulator's `INVARIANTS.md`. Nodes are compared by name,
+//! Placement invariants, labelled R1 to R6 as in the campaign's `INVARIANTS.md`. Nodes are compared by name,
 //! so that any dependence on ids is caught.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]

@@ -40,7 +40,7 @@ impl Batches {
 
 impl Cluster {
     /// Makes the cluster send requests and messages in batches.
-    pub(crate) fn send_in_batches(&mut self) {
+    pub fn send_in_batches(&mut self) {
         self.batches = Some(Batches::default());
     }
 

@@ -42,21 +42,21 @@ impl Cluster {
     }
 
     /// Sends a direct [`request`](Self::request) with any options.
-    pub(crate) fn send_direct(&mut self, coordinator: NodeId, id: RequestId, request: Request) {
+    pub fn send_direct(&mut self, coordinator: NodeId, id: RequestId, request: Request) {
         self.callers.begin_direct(id);
         self.transmit_request(coordinator, id, request);
     }
 
     /// Like [`send_direct`](Self::send_direct), but never joins a batch, which may be for another
     /// coordinator.
-    pub(crate) fn send_alone(&mut self, coordinator: NodeId, id: RequestId, request: Request) {
+    pub fn send_alone(&mut self, coordinator: NodeId, id: RequestId, request: Request) {
         self.callers.begin_direct(id);
         self.transmit_alone(coordinator, id, request);
     }
 
     /// Lets `coordinator` answer a get by the direct path, as the server does between two turns of its nodes.
     /// Returns whether it did. `look` returns the record of another replica.
-    pub(crate) fn read_directly(
+    pub fn read_directly(
         &mut self,
         coordinator: NodeId,
         id: RequestId,

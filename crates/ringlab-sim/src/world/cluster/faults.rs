@@ -33,7 +33,7 @@ impl Cluster {
     }
 
     /// Loses every message and request on its way to a node, as the end of their one process does.
-    pub(crate) fn clear_queues(&mut self) {
+    pub fn clear_queues(&mut self) {
         self.schedule.remove_matching(|event| {
             matches!(event, ScheduledEvent::Input(_, input)
                 if messages_in(input).is_some() || matches!(input, Input::Request { .. }))

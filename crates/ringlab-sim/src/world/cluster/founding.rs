@@ -30,7 +30,7 @@ use crate::world::schedule::Schedule;
 impl Cluster {
     /// Starts a cluster as the server does, on disks of `disk_bytes` each. A node gives up unrecoverable
     /// data only when the caller tells it to.
-    pub(crate) fn like_server(
+    pub fn like_server(
         origin: InitialState,
         world: WorldOptions,
         now: Instant,

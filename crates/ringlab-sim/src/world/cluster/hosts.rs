@@ -127,7 +127,7 @@ impl Cluster {
     }
 
     /// Crashes a node and replaces its files with those of `copy`. The disk keeps its faults.
-    pub(crate) fn restore(&mut self, node: NodeId, copy: &SimulatedDisk, is_flagged: bool) {
+    pub fn restore(&mut self, node: NodeId, copy: &SimulatedDisk, is_flagged: bool) {
         self.crash(node);
         if let Some(host) = self.hosts.get_mut(&node) {
             host.disk.borrow_mut().restore_files(copy);
@@ -155,7 +155,7 @@ impl Cluster {
     }
 
     /// Returns the size of every disk.
-    pub(crate) const fn disk_bytes(&self) -> u64 {
+    pub const fn disk_bytes(&self) -> u64 {
         self.disks.capacity_bytes()
     }
 
@@ -165,7 +165,7 @@ impl Cluster {
     }
 
     /// Holds the syncs of all disks until `end`, as when the volume that they share stalls.
-    pub(crate) fn stall_disks(&mut self, end: Instant) {
+    pub fn stall_disks(&mut self, end: Instant) {
         self.disks.stall_until(end);
     }
 
@@ -196,12 +196,12 @@ impl Cluster {
     }
 
     /// Lets the nodes sync in the background, and so handle other inputs during a sync.
-    pub(crate) const fn sync_in_background(&mut self) {
+    pub const fn sync_in_background(&mut self) {
         self.disks.sync_in_background();
     }
 
     /// Lets present and future nodes flush and compact in the background.
-    pub(crate) fn compact_in_background(&mut self) {
+    pub fn compact_in_background(&mut self) {
         self.disks.compact_in_background();
         for host in self.hosts.values() {
             self.disks.attach(&host.disk);

@@ -10,10 +10,6 @@ use ringlab_core::store::{Event, Outcome, RequestId};
 use super::Cluster;
 
 /// Rewrites the output of nodes before the cluster acts on it.
-#[cfg_attr(
-    not(feature = "testing"),
-    expect(unreachable_pub, reason = "exported only for integration tests")
-)]
 pub trait Interceptor: Debug {
     /// Drops, alters or adds to a message before it enters the network.
     fn on_message(&self, cluster: &Cluster, from: NodeId, to: NodeId, message: Message)

@@ -17,7 +17,6 @@ pub(super) enum Operator {
     /// Shuts down removed nodes, but leaves it to the caller to give up data.
     LeavesLosses,
     /// Gives up unrecoverable data, but keeps removed nodes running so that tests can inspect them.
-    #[cfg(feature = "testing")]
     KeepsRemovedNodes,
 }
 
@@ -46,7 +45,7 @@ impl Cluster {
     }
 
     /// Submits a command, whose result shows only in events.
-    pub(crate) fn command(&mut self, contact: NodeId, command: AdminCommand) {
+    pub fn command(&mut self, contact: NodeId, command: AdminCommand) {
         self.handle(contact, Input::Admin { id: None, command });
     }
 

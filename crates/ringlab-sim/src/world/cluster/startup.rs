@@ -35,11 +35,11 @@ impl Cluster {
         self.recover_with(&options)
     }
 
-    /// Like [`Self::recover`], with the options that the caller chooses.
+    /// Restarts a crashed node from its disk, with the options that the caller chooses.
     ///
     /// # Errors
     ///
-    /// Fails like [`Self::recover`].
+    /// Fails if the node cannot recover. It then stays down.
     pub fn recover_with(&mut self, options: &StartOptions) -> Result<(), StartError> {
         let Some(host) = self.hosts.get(&options.node).filter(|host| host.is_down) else {
             return Ok(());
@@ -53,12 +53,12 @@ impl Cluster {
     }
 
     /// Returns the time since the Unix epoch on an accurate clock.
-    pub(crate) fn unix_time(&self) -> Duration {
+    pub fn unix_time(&self) -> Duration {
         self.unix_time_at(self.now)
     }
 
     /// Starts a node with an empty disk, unless the id is in use.
-    pub(crate) fn start_joining_node(&mut self, id: NodeId) {
+    pub fn start_joining_node(&mut self, id: NodeId) {
         if self.hosts.contains_key(&id) {
             return;
         }

@@ -1,4 +1,4 @@
-//! Access to cluster internals for this crate's own tests. Not part of the stable API.
+//! Access to cluster internals for the tests in `ringlab-campaign`.
 
 use std::rc::Rc;
 
@@ -9,11 +9,9 @@ use ringlab_core::store::Input;
 use ringlab_core::time::Instant;
 
 use super::callers::Callers;
-pub use super::interceptor::Interceptor;
 use super::operator::Operator;
-use super::{Cluster, InitialState, ScheduledEvent, WorldOptions};
+use super::{Cluster, InitialState, Interceptor, ScheduledEvent, WorldOptions};
 
-#[doc(hidden)]
 impl Cluster {
     /// Creates a cluster with custom storage settings and `users` clients, in which removed nodes
     /// keep running. Its nodes start as the server's do. The caller must set the coordinators of each client.
@@ -38,11 +36,6 @@ impl Cluster {
     /// Routes all further output of nodes and clients through `interceptor`.
     pub fn set_interceptor(&mut self, interceptor: Rc<dyn Interceptor>) {
         self.interceptor = Some(interceptor);
-    }
-
-    /// Starts an empty node ahead of the change that adds it.
-    pub fn start_node(&mut self, id: NodeId) {
-        self.start_joining_node(id);
     }
 
     /// Iterates over the messages, requests and syncs that have yet to reach their nodes.

@@ -20,7 +20,7 @@ pub(super) struct WallClocks {
 impl Cluster {
     /// Makes the servers report their clocks to each other from now on, when they connect and at
     /// each [`Self::poll_clocks`].
-    pub(crate) fn share_clocks(&mut self) {
+    pub fn share_clocks(&mut self) {
         self.wall_clocks.are_shared = true;
         for id in self.hosts.keys().copied().collect::<Vec<_>>() {
             self.introduce_clocks(id);
@@ -28,7 +28,7 @@ impl Cluster {
     }
 
     /// Tells every running server the time on the clock of every other.
-    pub(crate) fn poll_clocks(&mut self) {
+    pub fn poll_clocks(&mut self) {
         if !self.wall_clocks.are_shared {
             return;
         }
@@ -43,7 +43,7 @@ impl Cluster {
     }
 
     /// Sets a server's wall clock `seconds` ahead of the right time. Its timers are not affected.
-    pub(crate) fn set_wall_clock(&mut self, id: NodeId, seconds: i64) {
+    pub fn set_wall_clock(&mut self, id: NodeId, seconds: i64) {
         self.wall_clocks.offsets.insert(id, seconds);
         let epoch = self.wall_time(id, Instant::ZERO);
         if let Some(host) = self.hosts.get_mut(&id) {

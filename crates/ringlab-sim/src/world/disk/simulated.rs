@@ -208,8 +208,8 @@ impl SimulatedDisk {
         self.takes_tasks = true;
     }
 
-    #[cfg(test)]
-    pub(crate) const fn has_task(&self) -> bool {
+    /// Returns whether a background flush or compaction is running.
+    pub const fn has_task(&self) -> bool {
         self.task.is_some()
     }
 
@@ -248,8 +248,7 @@ impl SimulatedDisk {
 
     /// Damages the first block of each table for good, so that it cannot be read or else fails its
     /// checksum. Returns the number of tables.
-    #[cfg(all(test, not(target_arch = "wasm32")))]
-    pub(crate) fn damage_tables(&mut self, is_unreadable: bool) -> usize {
+    pub fn damage_tables(&mut self, is_unreadable: bool) -> usize {
         let mut tables = 0;
         for (name, file) in self.files.iter_mut() {
             if name.ends_with(TABLE_SUFFIX) {
@@ -263,7 +262,7 @@ impl SimulatedDisk {
     }
 
     /// Flips a bit in the first block of the table with the highest number, if there is one.
-    pub(crate) fn damage_newest_table(&mut self) {
+    pub fn damage_newest_table(&mut self) {
         let files = self.files.iter_mut();
         let mut tables =
             files.filter(|(name, file)| name.ends_with(TABLE_SUFFIX) && file.bytes.len() > 0);
@@ -274,7 +273,7 @@ impl SimulatedDisk {
     }
 
     /// Flips a bit in this byte of each key file and of the saved counts, or else deletes them.
-    pub(crate) fn damage_derived_files(&mut self, byte: Option<u32>) {
+    pub fn damage_derived_files(&mut self, byte: Option<u32>) {
         self.files.retain(|name, file| {
             let is_derived = name.ends_with(".keys") || name == "counts";
             let at = byte.and_then(|byte| (byte as usize).checked_rem(file.bytes.len()));
@@ -294,7 +293,7 @@ impl SimulatedDisk {
     }
 
     /// Returns the total size of all appends so far.
-    pub(crate) const fn written_bytes(&self) -> u64 {
+    pub const fn written_bytes(&self) -> u64 {
         self.written
     }
 
