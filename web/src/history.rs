@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::HistoryEntry;
+use ringlab_sim::internal::engine::protocol::HistoryEntry;
 use yew::prelude::*;
 
 use self::change::Placement;

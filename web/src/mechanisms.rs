@@ -6,7 +6,7 @@ mod merkle;
 pub(crate) mod versions;
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::COORDINATOR;
+use ringlab_sim::internal::engine::protocol::COORDINATOR;
 use yew::prelude::*;
 
 use self::gossip::Gossip;

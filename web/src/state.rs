@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::{Token, token};
-use ringlab_sim::lab::protocol::{Action as LabAction, Control, WrongRead};
+use ringlab_sim::internal::lab::protocol::{Action as LabAction, Control, WrongRead};
 use yew::Reducible;
 
 use crate::curriculum::attempt::Attempt;

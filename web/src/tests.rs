@@ -4,12 +4,12 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{
+use ringlab_sim::internal::engine::protocol::{
     Answer, Command, Condition, DatasetSpec, Fault, KeySource, NewNode, NodeRow, Request, Setting,
     Shape, User,
 };
-use ringlab_sim::lab::Lab;
-use ringlab_sim::lab::protocol::{Control, KeyState, Link, SampledKey, Watch};
+use ringlab_sim::internal::lab::Lab;
+use ringlab_sim::internal::lab::protocol::{Control, KeyState, Link, SampledKey, Watch};
 use ringlab_workers::worker::testing::{open, random};
 use yew::{Callback, Reducible};
 

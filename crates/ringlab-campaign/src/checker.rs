@@ -34,12 +34,12 @@ use ringlab_core::ring::hash::Token;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::time::Instant;
-use ringlab_sim::world::cluster::Node;
+use ringlab_sim::internal::world::cluster::Node;
 
 use crate::oracle::{KeyHistory, Oracle};
 use crate::settings_bounds::SettingsBounds;
 use crate::workload::Users;
-use ringlab_sim::world::cluster::{Cluster, Observed};
+use ringlab_sim::internal::world::cluster::{Cluster, Observed};
 
 pub use self::exceptions::Exception;
 pub(crate) use accepted_losses::AcceptedLosses;
@@ -359,7 +359,9 @@ impl CheckContext<'_> {
 
 impl fmt::Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let at = self.at.since(ringlab_sim::world::origin::START_TIME);
+        let at = self
+            .at
+            .since(ringlab_sim::internal::world::origin::START_TIME);
         write!(f, "{:?} after {at:?}: {}", self.check, self.what)
     }
 }

@@ -14,9 +14,9 @@ use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::{Event, Outcome, Refusal, RequestId};
 
 use crate::checker::Check;
-use ringlab_sim::world::cluster::{Cluster, Interceptor};
+use ringlab_sim::internal::world::cluster::{Cluster, Interceptor};
 
-pub use ringlab_sim::world::cluster::Tampered;
+pub use ringlab_sim::internal::world::cluster::Tampered;
 
 /// A bug that tests can inject into a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -15,7 +15,7 @@ use ringlab_core::store::model::version::{Dot, Siblings};
 use ringlab_core::store::{Answer, Event, Outcome, RequestId};
 use ringlab_core::time::Instant;
 
-use ringlab_sim::world::cluster::Observed;
+use ringlab_sim::internal::world::cluster::Observed;
 
 pub(crate) use order::Intent;
 pub use writes::Writes;

@@ -42,11 +42,13 @@ use crate::settings_bounds::SettingsBounds;
 use crate::trial::{Trial, TrialAction};
 use crate::workload::api::{Restart, Server};
 use crate::workload::{ConditionalWrites, OperationRecord, Users, key_name};
-use ringlab_sim::world::cluster::{Cluster, Detail, InitialState, Node, Observed, WorldOptions};
-use ringlab_sim::world::fault::Fault;
-use ringlab_sim::world::network::NetworkFaultCounts;
+use ringlab_sim::internal::world::cluster::{
+    Cluster, Detail, InitialState, Node, Observed, WorldOptions,
+};
+use ringlab_sim::internal::world::fault::Fault;
+use ringlab_sim::internal::world::network::NetworkFaultCounts;
 
-pub use ringlab_sim::world::origin::START_TIME;
+pub use ringlab_sim::internal::world::origin::START_TIME;
 
 /// The result of a run.
 #[derive(Clone, Debug)]

@@ -19,8 +19,8 @@ use crate::fault::{NodeIndex, ScriptedFault};
 use crate::script::{Action, Choice, Script, Setup};
 use crate::workload::api::{ApiKey, Call, Quorums, Restart};
 use crate::workload::{HUGE_BYTES, Operation};
-use ringlab_sim::world::disk::{LogLoss, ReadOutage};
-use ringlab_sim::world::random::SimRng;
+use ringlab_sim::internal::world::disk::{LogLoss, ReadOutage};
+use ringlab_sim::internal::world::random::SimRng;
 
 /// Keeps a trial's random numbers independent of its script's.
 const SALT: u64 = 0x0074_7269_616c;

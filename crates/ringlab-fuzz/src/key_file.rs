@@ -7,9 +7,9 @@ use std::io::Write as _;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use ringlab_sim::dataset::keyfile::{HEAD_BYTES, KeyFile};
-use ringlab_sim::dataset::loading::ImportReport;
-use ringlab_sim::dataset::reader::ReadError;
+use ringlab_sim::internal::dataset::keyfile::{HEAD_BYTES, KeyFile};
+use ringlab_sim::internal::dataset::loading::ImportReport;
+use ringlab_sim::internal::dataset::reader::ReadError;
 
 use crate::INPUT_BYTES_MAX;
 

@@ -10,7 +10,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use flate2::Compression;
 use flate2::write::DeflateEncoder;
-use ringlab_sim::spec::ClusterSpec;
+use ringlab_sim::internal::spec::ClusterSpec;
 
 use crate::text::text;
 

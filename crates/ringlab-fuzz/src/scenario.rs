@@ -1,7 +1,7 @@
 //! Fuzz target for scenarios: errors must point into the input, and steps must report the correct
 //! line numbers.
 
-use ringlab_sim::scenario::Scenario;
+use ringlab_sim::internal::scenario::Scenario;
 
 use crate::text::{assert_within, text};
 

@@ -7,10 +7,10 @@
 //! ```
 //! use std::time::Duration;
 //! use ringlab::{ring::NodeId, time::Instant};
-//! use ringlab_sim::dataset::loading::Loader;
-//! use ringlab_sim::engine::protocol::{DatasetSpec, Fault, KeySource, Shape};
-//! use ringlab_sim::lab::Lab;
-//! use ringlab_sim::lab::protocol::{Control, Link, Watch};
+//! use ringlab_sim::internal::dataset::loading::Loader;
+//! use ringlab_sim::internal::engine::protocol::{DatasetSpec, Fault, KeySource, Shape};
+//! use ringlab_sim::internal::lab::Lab;
+//! use ringlab_sim::internal::lab::protocol::{Control, Link, Watch};
 //!
 //! let dataset = DatasetSpec { shape: Shape::Uniform, keys: 1_000, seed: 7 };
 //! let mut link = Link::fresh(7);

@@ -1,17 +1,22 @@
 //! A deterministic simulator for Ringlab clusters.
-//!
-//! The same seed and commands produce the same history on every platform. [`world`] runs real nodes
-//! on a simulated network, disks and clocks, and [`dataset`] loads or generates their keys. Two
-//! drivers build on them:
-//!
-//! - [`engine`] takes interactive commands from the dashboard and the npm package, starting from a
-//!   cluster [`spec`]. [`lab`] adds background traffic, metrics and a timeline to it, and runs
-//!   applications' tests.
-//! - [`scenario`] runs text scripts and compares their output.
 
-pub mod world;
-pub mod spec;
-pub mod dataset;
-pub mod engine;
-pub mod lab;
-pub mod scenario;
+#![cfg_attr(
+    not(feature = "internal"),
+    allow(
+        dead_code,
+        unreachable_pub,
+        unused_imports,
+        reason = "only the module `internal` exports the dashboard's part of the simulator"
+    )
+)]
+
+mod world;
+mod spec;
+mod dataset;
+mod engine;
+mod lab;
+#[cfg(feature = "internal")]
+mod scenario;
+#[cfg(feature = "internal")]
+#[doc(hidden)]
+pub mod internal;

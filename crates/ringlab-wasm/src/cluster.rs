@@ -12,12 +12,12 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::{Key, VALUE_BYTES_MAX};
 use ringlab_core::store::model::settings::Setting;
 use ringlab_core::time::Instant;
-use ringlab_sim::engine::protocol::{
+use ringlab_sim::internal::engine::protocol::{
     self, Command, CommandError, Condition, Fault, NodeRow, Refusal, Request, Revisions, Subject,
     User,
 };
-use ringlab_sim::engine::{ClientId, Engine};
-use ringlab_sim::scenario::Scenario;
+use ringlab_sim::internal::engine::{ClientId, Engine};
+use ringlab_sim::internal::scenario::Scenario;
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
 

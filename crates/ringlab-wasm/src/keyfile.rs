@@ -1,9 +1,9 @@
 //! Bindings for reading key files.
 
 use js_sys::{Array, Object};
-use ringlab_sim::dataset::keyfile;
-use ringlab_sim::dataset::loading::{self, ImportError};
-use ringlab_sim::dataset::reader::{ReadError, Report};
+use ringlab_sim::internal::dataset::keyfile;
+use ringlab_sim::internal::dataset::loading::{self, ImportError};
+use ringlab_sim::internal::dataset::reader::{ReadError, Report};
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
 

@@ -93,6 +93,8 @@ pub(crate) fn package(checkout: &Checkout) -> Result<Tally, Failure> {
     tally += check(checkout.cargo().args(args));
     // No other build has the store without serde.
     tally += clippy(checkout, &["-pringlab"]);
+    // Nor has any the simulator as a user gets it.
+    tally += clippy(checkout, &["-pringlab-sim"]);
     // Nor has any the database without its features.
     tally += clippy(checkout, &["-pringlab-db"]);
     Ok(tally)

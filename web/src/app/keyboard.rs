@@ -1,8 +1,8 @@
 //! Page-wide keyboard shortcuts.
 
 use gloo::events::{EventListener, EventListenerOptions};
-use ringlab_sim::engine::protocol::{Command, NewNode};
-use ringlab_sim::lab::protocol::Control;
+use ringlab_sim::internal::engine::protocol::{Command, NewNode};
+use ringlab_sim::internal::lab::protocol::Control;
 use wasm_bindgen::JsCast;
 use yew::prelude::*;
 

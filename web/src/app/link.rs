@@ -4,7 +4,7 @@ use gloo::events::EventListener;
 use gloo::timers::callback::Timeout;
 use gloo::utils::window;
 use ringlab_core::time::Instant;
-use ringlab_sim::engine::protocol::KeySource;
+use ringlab_sim::internal::engine::protocol::KeySource;
 use yew::prelude::*;
 
 use super::browser_history::{Entry, fragment, route_of, set_fragment};

@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Answer, ChangeReport, Condition, NodeTable, Request};
-use ringlab_sim::lab::protocol::{ReplicaVersions, UserRequest};
+use ringlab_sim::internal::engine::protocol::{
+    Answer, ChangeReport, Condition, NodeTable, Request,
+};
+use ringlab_sim::internal::lab::protocol::{ReplicaVersions, UserRequest};
 
 use crate::engine::nodes::{name_of, row_of};
 use crate::engine::state::EngineState;

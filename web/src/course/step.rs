@@ -3,8 +3,8 @@
 //! A step's finding reports the run, whatever the student did. Its lesson holds for any run.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Command, Fault, NewNode, Request, User};
-use ringlab_sim::lab::protocol::Action as LabAction;
+use ringlab_sim::internal::engine::protocol::{Command, Fault, NewNode, Request, User};
+use ringlab_sim::internal::lab::protocol::Action as LabAction;
 
 use super::findings::{Facts, Finding};
 use crate::state::Action;

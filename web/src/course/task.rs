@@ -1,7 +1,7 @@
 //! Compares what a student has done in a step with what its task asks.
 
-use ringlab_sim::engine::protocol::{Command, Fault, NewNode, Request};
-use ringlab_sim::lab::protocol::{Action, Fate};
+use ringlab_sim::internal::engine::protocol::{Command, Fault, NewNode, Request};
+use ringlab_sim::internal::lab::protocol::{Action, Fate};
 
 use super::findings::{Facts, Finding};
 use super::step::{Step, Subtask};

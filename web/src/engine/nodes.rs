@@ -1,7 +1,7 @@
 //! Looks up nodes in the table that the engine reports.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{NodeRow, NodeState, NodeTable};
+use ringlab_sim::internal::engine::protocol::{NodeRow, NodeState, NodeTable};
 
 use super::state::EngineState;
 

@@ -3,8 +3,8 @@
 #[cfg(test)]
 mod tests;
 
-use ringlab_sim::engine::protocol::{Command, Revisions};
-use ringlab_sim::lab::protocol::{Action, Control, Frame, Poll, Watch};
+use ringlab_sim::internal::engine::protocol::{Command, Revisions};
+use ringlab_sim::internal::lab::protocol::{Action, Control, Frame, Poll, Watch};
 
 use super::pace::{Pacer, Playback, Speedometer, catch_up};
 

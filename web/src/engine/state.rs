@@ -5,11 +5,11 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use ringlab_core::time::Instant;
-use ringlab_sim::engine::protocol::{
+use ringlab_sim::internal::engine::protocol::{
     ChangeReport, ClusterSpec, CurrentSettings, HistoryEntry, Inspection, NodeTable, Snapshot,
     Subject, Trace, TransferProgress,
 };
-use ringlab_sim::lab::protocol::{
+use ringlab_sim::internal::lab::protocol::{
     Action, BranchId, Control, Frame, KeySample, Moment, Ownership, PastChange, Series,
 };
 use yew::{AttrValue, Reducible};

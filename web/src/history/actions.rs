@@ -1,6 +1,6 @@
 //! Describes actions in words.
 
-use ringlab_sim::engine::protocol::{Setting, UndoAction};
+use ringlab_sim::internal::engine::protocol::{Setting, UndoAction};
 
 use crate::format::text::{key, list, plural};
 use crate::ui::settings::value_text;

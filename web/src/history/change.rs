@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{
+use ringlab_sim::internal::engine::protocol::{
     Cause, Flow, HistoryEntry, Member, Redistribution, UndoAction,
 };
 

@@ -5,7 +5,7 @@
 use std::fmt::Write;
 use std::sync::Arc;
 
-use ringlab_sim::engine::protocol::{Cause, HistoryEntry};
+use ringlab_sim::internal::engine::protocol::{Cause, HistoryEntry};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;

@@ -1,6 +1,6 @@
 //! Decides what matters about an action. The result and the history's entry both show this value.
 
-use ringlab_sim::engine::protocol::{Cause, Impact, Member};
+use ringlab_sim::internal::engine::protocol::{Cause, Impact, Member};
 
 use super::change::Change;
 

@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 use ringlab_core::internal::sorted;
-use ringlab_sim::engine::protocol::Flow;
+use ringlab_sim::internal::engine::protocol::Flow;
 
 use super::change::{Change, Placement};
 use crate::format::numbers::ratio;

@@ -1,6 +1,6 @@
 //! The history as a table, with the latest change first.
 
-use ringlab_sim::engine::protocol::Flow;
+use ringlab_sim::internal::engine::protocol::Flow;
 use yew::prelude::*;
 
 use super::change::{Change, Pending, Placement};

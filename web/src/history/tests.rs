@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 use ringlab_core::keyspace::KeyspaceBuilder;
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{
+use ringlab_sim::internal::engine::protocol::{
     Command, DatasetSpec, Fault, KeySource, NewNode, Setting, Shape, fair_shares,
 };
-use ringlab_sim::lab::protocol::{Control, TimedAction};
+use ringlab_sim::internal::lab::protocol::{Control, TimedAction};
 
 use super::{Change, Placement, Progress, ribbons};
 use crate::setup::{first_visit, keep_copies};

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use ringlab_sim::engine::protocol::ClusterSpec;
+use ringlab_sim::internal::engine::protocol::ClusterSpec;
 use yew::{hook, use_context};
 
 use crate::route::Route;

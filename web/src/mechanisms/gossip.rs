@@ -3,8 +3,8 @@
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::time::Instant;
-use ringlab_sim::engine::protocol::Health;
-use ringlab_sim::lab::protocol::GossipTrace;
+use ringlab_sim::internal::engine::protocol::Health;
+use ringlab_sim::internal::lab::protocol::GossipTrace;
 use yew::prelude::*;
 
 use super::caption;

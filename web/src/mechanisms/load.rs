@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 
 use ringlab_core::internal::sorted;
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::NodeTable;
-use ringlab_sim::lab::protocol::{Frame, Skew};
+use ringlab_sim::internal::engine::protocol::NodeTable;
+use ringlab_sim::internal::lab::protocol::{Frame, Skew};
 use yew::prelude::*;
 
 use super::caption;

@@ -2,7 +2,7 @@
 
 use gloo::timers::callback::Timeout;
 use ringlab_core::time::Instant;
-use ringlab_sim::lab::protocol::{MerkleComparison, MerkleLevel};
+use ringlab_sim::internal::lab::protocol::{MerkleComparison, MerkleLevel};
 use yew::prelude::*;
 
 use super::caption;

@@ -1,7 +1,7 @@
 //! Draws the writes to a key as a graph: each stands below the versions that its writer had seen.
 
 use ringlab_core::internal::sorted;
-use ringlab_sim::lab::protocol::{KeyWrite, VectorEntry};
+use ringlab_sim::internal::lab::protocol::{KeyWrite, VectorEntry};
 use yew::prelude::*;
 
 use super::{caption, name};

@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::{Token, token};
-use ringlab_sim::engine::protocol::pair_replicas;
-use ringlab_sim::lab::protocol::{KeySample, KeyState, SampledKey};
+use ringlab_sim::internal::engine::protocol::pair_replicas;
+use ringlab_sim::internal::lab::protocol::{KeySample, KeyState, SampledKey};
 
 use super::scene::{Change, Scene};
 use crate::charts::Colour;

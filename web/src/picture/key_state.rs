@@ -1,6 +1,6 @@
 //! Says what state a key is in now, in the terms that the results use.
 
-use ringlab_sim::lab::protocol::KeyState;
+use ringlab_sim::internal::lab::protocol::KeyState;
 
 use super::dots::Dots;
 use super::scene::Scene;

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use ringlab_core::internal::sorted;
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::KeyLoad;
+use ringlab_sim::internal::engine::protocol::KeyLoad;
 use yew::{Html, Properties, component, html};
 
 use super::actors;

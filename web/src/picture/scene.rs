@@ -5,8 +5,8 @@ use std::rc::Rc;
 use ringlab_core::internal::sorted;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
-use ringlab_sim::engine::protocol::{KeyLoad, NAMED_KEYS_MAX};
-use ringlab_sim::lab::protocol::Ownership;
+use ringlab_sim::internal::engine::protocol::{KeyLoad, NAMED_KEYS_MAX};
+use ringlab_sim::internal::lab::protocol::Ownership;
 
 use super::dots::Dots;
 use super::window::Window;

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::lab::protocol::KeySample;
+use ringlab_sim::internal::lab::protocol::KeySample;
 use yew::prelude::*;
 
 use super::dots::Dots;

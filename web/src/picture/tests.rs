@@ -5,7 +5,7 @@ use std::rc::Rc;
 use ringlab_core::internal::sorted;
 use ringlab_core::ring::hash::{Token, token};
 use ringlab_core::ring::{NodeId, TokenRange};
-use ringlab_sim::lab::protocol::{self, KeySample, KeyState, SampledKey};
+use ringlab_sim::internal::lab::protocol::{self, KeySample, KeyState, SampledKey};
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 

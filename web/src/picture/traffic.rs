@@ -8,7 +8,7 @@ use std::f64::consts::TAU;
 use std::rc::Rc;
 
 use gloo::render::{AnimationFrame, request_animation_frame};
-use ringlab_sim::lab::protocol::{Frame, MessageKind, MessageSample};
+use ringlab_sim::internal::lab::protocol::{Frame, MessageKind, MessageSample};
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, window};
 use yew::NodeRef;

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::lab::protocol::{Delivery, KeyVersion, Party, Sequence, VectorEntry};
+use ringlab_sim::internal::lab::protocol::{Delivery, KeyVersion, Party, Sequence, VectorEntry};
 use yew::prelude::*;
 
 use crate::charts::{Arrow, ArrowKind, Colour, Owner, SequenceDiagram};

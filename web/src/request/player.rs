@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use gloo::timers::callback::Timeout;
-use ringlab_sim::lab::protocol::Round;
+use ringlab_sim::internal::lab::protocol::Round;
 use yew::prelude::*;
 
 use super::story::{HASH_STEP, Story};

@@ -2,8 +2,8 @@
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
-use ringlab_sim::engine::protocol::{Condition, Request};
-use ringlab_sim::lab::protocol::{
+use ringlab_sim::internal::engine::protocol::{Condition, Request};
+use ringlab_sim::internal::lab::protocol::{
     Contact, ContactPurpose, ContactResult, Round, RoundEnd, Sequence,
 };
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ringlab_sim::engine::protocol::Condition;
+use ringlab_sim::internal::engine::protocol::Condition;
 use yew::prelude::*;
 
 use super::prose::prose;

@@ -5,7 +5,7 @@ mod own;
 mod preview;
 pub(super) mod status;
 
-use ringlab_sim::engine::protocol::KeySource;
+use ringlab_sim::internal::engine::protocol::KeySource;
 use yew::prelude::*;
 
 use self::generator::Generator;

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{
+use ringlab_sim::internal::engine::protocol::{
     ClusterSpec, Command, DatasetSpec, KeySource, Request, Setting, Shape, User,
 };
-use ringlab_sim::lab::protocol::{Action, Link, Skew, TimedAction, Workload};
+use ringlab_sim::internal::lab::protocol::{Action, Link, Skew, TimedAction, Workload};
 
 /// The fragment that starts over with the cluster of a first visit.
 pub const NEW: &str = "new";

@@ -3,9 +3,9 @@
 //! A key file is the one exception: it is posted as a `File` object, so its contents are not
 //! copied.
 
-use ringlab_sim::dataset::loading::{ImportReport, Loading};
-use ringlab_sim::engine::protocol::KeySource;
-use ringlab_sim::lab::protocol::{Frame, Poll};
+use ringlab_sim::internal::dataset::loading::{ImportReport, Loading};
+use ringlab_sim::internal::engine::protocol::KeySource;
+use ringlab_sim::internal::lab::protocol::{Frame, Poll};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::JsValue;

@@ -12,7 +12,7 @@ use ringlab_core::store::{Event, Outcome, Refusal, RequestId};
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::oracle::{Write, Writes};
-use ringlab_sim::world::cluster::{Node, Observed};
+use ringlab_sim::internal::world::cluster::{Node, Observed};
 
 #[derive(Default)]
 pub(super) struct Acknowledged {

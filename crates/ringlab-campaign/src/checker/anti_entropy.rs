@@ -6,7 +6,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::Event;
 
 use super::{Check, CheckContext, Invariant, Violations};
-use ringlab_sim::world::cluster::Observed;
+use ringlab_sim::internal::world::cluster::Observed;
 
 #[derive(Default)]
 pub(super) struct AntiEntropy {

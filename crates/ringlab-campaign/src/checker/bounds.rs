@@ -4,7 +4,7 @@ use ringlab_core::internal::node::REQUESTS_IN_FLIGHT_MAX;
 use ringlab_core::store::model::settings::Setting;
 
 use super::{Check, CheckContext, Invariant, Violations};
-use ringlab_sim::world::cluster::Observed;
+use ringlab_sim::internal::world::cluster::Observed;
 
 /// Limit on scheduled events, far above what a correct small cluster reaches.
 const WAITING_MAX: usize = 100_000;

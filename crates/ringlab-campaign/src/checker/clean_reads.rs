@@ -9,7 +9,7 @@ use ringlab_core::store::{Event, RequestId};
 use ringlab_core::time::Instant;
 
 use super::{Check, CheckContext, Invariant, Violations};
-use ringlab_sim::world::cluster::Observed;
+use ringlab_sim::internal::world::cluster::Observed;
 
 #[derive(Default)]
 pub(super) struct CleanReads {

@@ -10,7 +10,7 @@ use ringlab_core::store::model::settings::Setting;
 use ringlab_core::time::Instant;
 
 use super::{Check, CheckContext, Invariant, Violations};
-use ringlab_sim::world::cluster::Observed;
+use ringlab_sim::internal::world::cluster::Observed;
 
 /// Shorter than any probe timeout, so an accusation this soon after a pause cannot be based on a
 /// probe.

@@ -8,7 +8,7 @@ use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::{Dot, Siblings};
 
 use super::{Check, CheckContext, Invariant, Violations};
-use ringlab_sim::world::cluster::{Node, Observed};
+use ringlab_sim::internal::world::cluster::{Node, Observed};
 
 pub(super) struct Expiry {
     is_enabled: bool,

@@ -11,7 +11,7 @@ use ringlab_core::time::Instant;
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::oracle::KeyHistory;
-use ringlab_sim::world::cluster::Observed;
+use ringlab_sim::internal::world::cluster::Observed;
 
 #[derive(Default)]
 pub(super) struct HintsStored {

@@ -10,7 +10,7 @@ use ringlab_core::store::Event;
 use ringlab_core::store::protocol::layout::{Change, Layout, Step};
 
 use super::{Check, CheckContext, Exception, Invariant, Violations};
-use ringlab_sim::world::cluster::{Node, Observed};
+use ringlab_sim::internal::world::cluster::{Node, Observed};
 
 #[derive(Default)]
 pub(super) struct Layouts {

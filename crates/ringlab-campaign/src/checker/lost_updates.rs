@@ -10,7 +10,7 @@ use ringlab_core::store::{Outcome, RequestId};
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::oracle::{Flaw, KeyHistory, Write};
-use ringlab_sim::world::cluster::Observed;
+use ringlab_sim::internal::world::cluster::Observed;
 
 /// No replica misses the writes of this many actors in a run. With a lower limit on contexts, one may
 /// keep a version that its successors no longer name.

@@ -9,7 +9,7 @@ use ringlab_core::store::{Outcome, RequestId};
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::oracle::{KeyHistory, Writes};
-use ringlab_sim::world::cluster::Observed;
+use ringlab_sim::internal::world::cluster::Observed;
 
 #[derive(Default)]
 pub(super) struct MonotonicReads {

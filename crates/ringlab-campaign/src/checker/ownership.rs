@@ -7,7 +7,7 @@ use ringlab_core::keyspace::Load;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::storage::RangeSet;
-use ringlab_sim::world::cluster::Node;
+use ringlab_sim::internal::world::cluster::Node;
 
 use super::{Check, CheckContext, Invariant, Violations};
 

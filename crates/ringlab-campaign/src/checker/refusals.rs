@@ -6,7 +6,7 @@ use ringlab_core::store::{Outcome, Refusal, RequestId};
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::oracle::{KeyHistory, Write};
-use ringlab_sim::world::cluster::{Node, Observed};
+use ringlab_sim::internal::world::cluster::{Node, Observed};
 
 #[derive(Default)]
 pub(super) struct Refusals {

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use ringlab_core::store::{Event, Outcome, RequestId};
 
 use super::{Check, CheckContext, Exception, Invariant, Violations};
-use ringlab_sim::world::cluster::Observed;
+use ringlab_sim::internal::world::cluster::Observed;
 
 #[derive(Default)]
 pub(super) struct RegularReads {

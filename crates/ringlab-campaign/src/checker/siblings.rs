@@ -6,7 +6,7 @@ use ringlab_core::store::Outcome;
 
 use super::{Check, CheckContext, Invariant, PAIRS_MAX, Violations};
 use crate::oracle::Writes;
-use ringlab_sim::world::cluster::Observed;
+use ringlab_sim::internal::world::cluster::Observed;
 
 pub(super) struct SiblingsBound;
 

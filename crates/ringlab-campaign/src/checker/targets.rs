@@ -8,7 +8,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::{Answer, Outcome};
 
 use super::{Check, CheckContext, Invariant, Violations};
-use ringlab_sim::world::cluster::Observed;
+use ringlab_sim::internal::world::cluster::Observed;
 
 pub(super) struct Targets;
 

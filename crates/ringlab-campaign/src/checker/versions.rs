@@ -14,7 +14,7 @@ use ringlab_core::store::{Event, Outcome, Request, RequestId};
 use ringlab_core::time::Instant;
 
 use super::{Check, CheckContext, Invariant, Violations};
-use ringlab_sim::world::cluster::Observed;
+use ringlab_sim::internal::world::cluster::Observed;
 
 /// How much earlier a value may expire, because the clock and the time to live are both rounded
 /// down to milliseconds.

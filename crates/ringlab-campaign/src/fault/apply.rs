@@ -6,11 +6,11 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::time::Instant;
 
 use super::{NodeIndex, OneIn, ScriptedFault};
-use ringlab_sim::world::clock::Strobe;
-use ringlab_sim::world::cluster::{Cluster, Node};
-use ringlab_sim::world::disk::MILLION;
-use ringlab_sim::world::fault::{ClockFault, DiskFault, Fault};
-use ringlab_sim::world::network::{Endpoint, LinkSelector, NetworkFault};
+use ringlab_sim::internal::world::clock::Strobe;
+use ringlab_sim::internal::world::cluster::{Cluster, Node};
+use ringlab_sim::internal::world::disk::MILLION;
+use ringlab_sim::internal::world::fault::{ClockFault, DiskFault, Fault};
+use ringlab_sim::internal::world::network::{Endpoint, LinkSelector, NetworkFault};
 
 /// The size of a strobing clock's jumps.
 const STROBE_OFFSET: Duration = Duration::from_millis(700);

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use super::{NodeIndex, OneIn, ScriptedFault, Shape};
-use ringlab_sim::world::random::SimRng;
+use ringlab_sim::internal::world::random::SimRng;
 
 /// A kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -9,10 +9,10 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::protocol::layout::MembershipChange;
 
 use super::*;
-use ringlab_sim::world::cluster::{Cluster, Observed};
-use ringlab_sim::world::origin::{START_TIME, steady_cluster, uniform_ring};
-use ringlab_sim::world::random::SimRng;
-use ringlab_sim::world::settings::BASE_SETTINGS;
+use ringlab_sim::internal::world::cluster::{Cluster, Observed};
+use ringlab_sim::internal::world::origin::{START_TIME, steady_cluster, uniform_ring};
+use ringlab_sim::internal::world::random::SimRng;
+use ringlab_sim::internal::world::settings::BASE_SETTINGS;
 
 fn nodes(count: u32) -> Vec<NodeId> {
     (0..count).map(NodeId).collect()

@@ -13,7 +13,7 @@ use crate::oracle::KeyHistory;
 use crate::workload::api::{
     ApiKey, Call, CallRecord, LONG_TTL_SECONDS, Quorums, Replaces, Restart, placement,
 };
-use ringlab_sim::world::fault::Fault;
+use ringlab_sim::internal::world::fault::Fault;
 
 /// The time in which a healthy cluster usually answers.
 const CALL_TIME: Duration = Duration::from_millis(50);

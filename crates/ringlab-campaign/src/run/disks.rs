@@ -12,9 +12,9 @@ use super::Run;
 use super::rows::TIGHT_DATA_BYTES;
 use crate::checker::{Check, Exception};
 use crate::fault::{ActiveFault, NodeIndex};
-use ringlab_sim::world::cluster::{Node, Observed};
-use ringlab_sim::world::disk::{DiskFaultCounts, LogLoss, ReadOutage};
-use ringlab_sim::world::fault::{DiskFault, Fault};
+use ringlab_sim::internal::world::cluster::{Node, Observed};
+use ringlab_sim::internal::world::disk::{DiskFaultCounts, LogLoss, ReadOutage};
+use ringlab_sim::internal::world::fault::{DiskFault, Fault};
 
 /// The most that a node may write to get its data, as a multiple of that data.
 const REFILL_WRITES_MAX: u64 = 3;

@@ -14,8 +14,8 @@ use super::*;
 use crate::history_checker::check_history;
 use crate::injected_bug::InjectedBug;
 use crate::script::MembershipAction;
-use ringlab_sim::world::cluster::{Interceptor, Tampered};
-use ringlab_sim::world::settings::SMALL_SETTINGS;
+use ringlab_sim::internal::world::cluster::{Interceptor, Tampered};
+use ringlab_sim::internal::world::settings::SMALL_SETTINGS;
 
 /// The node that is restored in [`restores_then_changes`].
 const RESTORED: NodeId = NodeId(4);

@@ -8,7 +8,7 @@ use ringlab_core::store::protocol::layout::Layout;
 use super::Run;
 use crate::fault::{NodeIndex, ScriptedFault};
 use crate::script::MembershipAction;
-use ringlab_sim::world::cluster::Node;
+use ringlab_sim::internal::world::cluster::Node;
 
 /// The most nodes that one scripted change removes.
 const REMOVED_MAX: usize = 1;

@@ -7,8 +7,8 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::Event;
 
 use super::Run;
-use ringlab_sim::world::cluster::{Node, Observed};
-use ringlab_sim::world::fault::Fault;
+use ringlab_sim::internal::world::cluster::{Node, Observed};
+use ringlab_sim::internal::world::fault::Fault;
 
 /// An interruption that waits for the next write.
 #[derive(Clone, Copy)]

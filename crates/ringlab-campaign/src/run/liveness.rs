@@ -15,9 +15,9 @@ use super::{Run, trace};
 use crate::checker::{Check, Exception};
 use crate::script::Recipients;
 use crate::workload::{Operation, Size};
-use ringlab_sim::world::cluster::Node;
-use ringlab_sim::world::fault::Fault;
-use ringlab_sim::world::network::{Endpoint, LinkSelector, NetworkFault};
+use ringlab_sim::internal::world::cluster::Node;
+use ringlab_sim::internal::world::fault::Fault;
+use ringlab_sim::internal::world::network::{Endpoint, LinkSelector, NetworkFault};
 
 /// How long the cluster may take to settle. Allows for six attempts by a leader and for
 /// rate-limited hint delivery.

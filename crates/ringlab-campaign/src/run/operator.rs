@@ -9,8 +9,8 @@ use ringlab_core::store::protocol::layout::MembershipChange;
 use crate::fault::NodeIndex;
 use crate::script::MembershipAction;
 use crate::trial::SIBLING_BYTES_LIMIT;
-use ringlab_sim::world::cluster::{Cluster, Node};
-use ringlab_sim::world::origin::node_spec;
+use ringlab_sim::internal::world::cluster::{Cluster, Node};
+use ringlab_sim::internal::world::origin::node_spec;
 
 /// The most nodes in a run, including those that have left.
 const NODES_MAX: u32 = 24;

@@ -10,9 +10,9 @@ use ringlab_core::store::protocol::layout::{Layout, Step};
 use super::*;
 use crate::script::Script;
 use crate::workload::{Keys, Operation, Size};
-use ringlab_sim::world::disk::{LogLoss, ReadOutage, SimulatedDisk};
-use ringlab_sim::world::network::{Endpoint, LinkSelector, NetworkFault};
-use ringlab_sim::world::settings::SMALL_SETTINGS;
+use ringlab_sim::internal::world::disk::{LogLoss, ReadOutage, SimulatedDisk};
+use ringlab_sim::internal::world::network::{Endpoint, LinkSelector, NetworkFault};
+use ringlab_sim::internal::world::settings::SMALL_SETTINGS;
 
 /// N, R and W.
 type Quorums = [u32; 3];

@@ -7,7 +7,7 @@ use ringlab_core::time::Instant;
 
 use super::Run;
 use crate::checker::{Clocks, Exception};
-use ringlab_sim::world::fault::Fault;
+use ringlab_sim::internal::world::fault::Fault;
 
 impl Run<'_> {
     /// Takes one step of the remedy for each problem in the status.

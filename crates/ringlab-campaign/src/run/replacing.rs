@@ -14,7 +14,7 @@ use ringlab_core::time::Instant;
 use super::Run;
 use super::rows::{row_key, row_value};
 use crate::workload::{OperationData, OperationRecord, value_name};
-use ringlab_sim::world::cluster::Observed;
+use ringlab_sim::internal::world::cluster::Observed;
 
 #[derive(Default)]
 pub(super) struct ReplacingWrites {

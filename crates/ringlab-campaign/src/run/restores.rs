@@ -8,8 +8,8 @@ use ringlab_core::time::Instant;
 use super::Run;
 use crate::checker::Exception;
 use crate::fault::{ActiveFault, NodeIndex};
-use ringlab_sim::world::disk::SimulatedDisk;
-use ringlab_sim::world::fault::Fault;
+use ringlab_sim::internal::world::disk::SimulatedDisk;
+use ringlab_sim::internal::world::fault::Fault;
 
 /// The age of a copy by which peers remember the writes that it lacks: 250 ms for the node to send a
 /// checkpoint, and as long for a witness to store it.

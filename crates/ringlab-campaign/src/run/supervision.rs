@@ -12,7 +12,7 @@ use ringlab_core::time::Instant;
 
 use super::Run;
 use crate::checker::Check;
-use ringlab_sim::world::fault::Fault;
+use ringlab_sim::internal::world::fault::Fault;
 
 /// How often a server checks on its cluster.
 const SUPERVISION_INTERVAL: Duration = Duration::from_millis(250);

@@ -14,7 +14,7 @@ use super::*;
 use crate::history_checker::check_history;
 use crate::injected_bug::InjectedBug;
 use crate::workload::{OperationData, OperationStatus};
-use ringlab_sim::world::fault::ClockFault;
+use ringlab_sim::internal::world::fault::ClockFault;
 
 /// The recorded history digests of the first seeds, one per line.
 const HISTORIES: &str = include_str!("../../data/histories.txt");

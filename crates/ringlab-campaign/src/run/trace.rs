@@ -8,7 +8,7 @@ use ringlab_core::time::Instant;
 use super::START_TIME;
 use crate::trial::TrialAction;
 use crate::workload::api::CallRecord;
-use ringlab_sim::world::cluster::Observed;
+use ringlab_sim::internal::world::cluster::Observed;
 
 /// Formats the start of a script step.
 pub(super) fn step(now: Instant, index: usize, action: TrialAction) -> String {

@@ -4,7 +4,7 @@ use std::fmt;
 
 use ringlab_core::store::model::settings::Setting::{self, *};
 
-use ringlab_sim::world::random::SimRng;
+use ringlab_sim::internal::world::random::SimRng;
 
 /// Settings that an operator changes in one request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

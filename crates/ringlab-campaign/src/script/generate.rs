@@ -10,8 +10,8 @@ use ringlab_core::store::model::settings::{
 use super::{Action, Choices, MembershipAction, Recipients, Script, Setup, Step};
 use crate::fault::{NodeIndex, Swarm};
 use crate::workload::Mix;
-use ringlab_sim::world::random::SimRng;
-use ringlab_sim::world::settings::SMALL_SETTINGS;
+use ringlab_sim::internal::world::random::SimRng;
+use ringlab_sim::internal::world::settings::SMALL_SETTINGS;
 
 /// Salt for the separate RNG that enables the managed client, so that this draw affects no others.
 const MANAGED_CLIENT_SALT: u64 = 0x7061_7472_6f6e;

@@ -12,7 +12,7 @@ use crate::script::{Action, Choice, Recipients};
 use crate::settings_bounds::SettingsBounds;
 use crate::workload::Keys;
 use crate::workload::api::{ApiKey, Call, LONG_TTL_SECONDS, Quorums, Replaces};
-use ringlab_sim::world::random::SimRng;
+use ringlab_sim::internal::world::random::SimRng;
 
 /// The number of times at which clients call, each with up to three calls of one key.
 const BURSTS: u32 = 65;

@@ -10,7 +10,7 @@ use crate::fault::{NodeIndex, ScriptedFault};
 use crate::script::{Action, Choice};
 use crate::workload::api::Restart;
 use crate::workload::{Operation, Size};
-use ringlab_sim::world::random::SimRng;
+use ringlab_sim::internal::world::random::SimRng;
 
 /// The number of keys in these variants. It keeps the few deletion markers a small share of a
 /// node's tables, so that they do not trigger a compaction.

@@ -7,7 +7,7 @@ use ringlab_core::internal::api::Quorum;
 
 use super::{Trial, TrialAction};
 use crate::workload::api::{ApiKey, Call, LONG_TTL_SECONDS, Replaces, Restart};
-use ringlab_sim::world::random::SimRng;
+use ringlab_sim::internal::world::random::SimRng;
 
 const PHASES: u32 = 5;
 const PHASE: Duration = Duration::from_secs(4);

@@ -9,8 +9,8 @@ use super::{SALT, SMALL_MEMTABLE_BYTES, Trial, TrialAction, draw_log_loss, draw_
 use crate::fault::{NodeIndex, ScriptedFault};
 use crate::script::{Action, Choice, MembershipAction};
 use crate::workload::{Operation, Size};
-use ringlab_sim::world::disk::ReadOutage;
-use ringlab_sim::world::random::SimRng;
+use ringlab_sim::internal::world::disk::ReadOutage;
+use ringlab_sim::internal::world::random::SimRng;
 
 /// The most that a wrong wall clock is off by.
 const CLOCK_ERROR_DAYS_MAX: u32 = 3;

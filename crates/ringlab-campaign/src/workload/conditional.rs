@@ -15,8 +15,8 @@ use ringlab_core::store::{Condition, ETag, Outcome, Request, RequestId, Sequence
 use ringlab_core::time::Instant;
 
 use crate::oracle::{Oracle, Writes};
-use ringlab_sim::world::cluster::{Cluster, Node};
-use ringlab_sim::world::random::SimRng;
+use ringlab_sim::internal::world::cluster::{Cluster, Node};
+use ringlab_sim::internal::world::random::SimRng;
 
 const KEYS: u32 = 4;
 /// Keeps request numbers distinct from those of the users.

@@ -14,8 +14,8 @@ use ringlab_core::time::Instant;
 use super::user::{make_value, random_options, value_names};
 use super::{Operation, OperationData, OperationRecord, OperationStatus};
 use crate::oracle::Writes;
-use ringlab_sim::world::random::SimRng;
-use ringlab_sim::world::session::{self, Retries, Session};
+use ringlab_sim::internal::world::random::SimRng;
+use ringlab_sim::internal::world::session::{self, Retries, Session};
 
 /// Offset that keeps request numbers distinct from those of other users.
 const REQUEST_NUMBER_OFFSET: u64 = 1 << 40;

@@ -1,7 +1,7 @@
 //! The distribution of operations and keys in a run.
 
 use super::{Operation, Size, Zipf};
-use ringlab_sim::world::random::SimRng;
+use ringlab_sim::internal::world::random::SimRng;
 
 /// A distribution over key numbers.
 #[derive(Clone, Debug)]

@@ -13,7 +13,7 @@ use ringlab_core::time::Instant;
 
 use super::{HUGE_BYTES, Operation, OperationData, OperationRecord, OperationStatus, Size};
 use crate::oracle::Writes;
-use ringlab_sim::world::random::SimRng;
+use ringlab_sim::internal::world::random::SimRng;
 
 /// Number of contexts saved per key. Stale puts use the oldest.
 const CONTEXTS_MAX: usize = 4;

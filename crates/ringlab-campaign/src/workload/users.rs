@@ -4,14 +4,14 @@ use ringlab_core::internal::protocol::RequestKind;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::{Outcome, Request, RequestId};
 use ringlab_core::time::Instant;
-use ringlab_sim::world::cluster::Node;
+use ringlab_sim::internal::world::cluster::Node;
 
 use super::managed_client::{Action, ManagedClient};
 use super::user::{Method, Next, User, random_options};
 use super::{Operation, OperationRecord, OperationStatus};
 use crate::oracle::Oracle;
-use ringlab_sim::world::cluster::Cluster;
-use ringlab_sim::world::random::SimRng;
+use ringlab_sim::internal::world::cluster::Cluster;
+use ringlab_sim::internal::world::random::SimRng;
 
 /// Maximum number of queued operations per user. Further operations are dropped.
 const WAITING_MAX: usize = 1_000;

@@ -2,7 +2,7 @@
 
 use ringlab_core::store::Random;
 
-use ringlab_sim::world::random::SimRng;
+use ringlab_sim::internal::world::random::SimRng;
 
 /// The fixed-point weight of the first rank.
 const SCALE: u64 = 1 << 32;

@@ -12,7 +12,7 @@ use ringlab_core::store::model::settings::{AntiEntropy, Setting, Strictness};
 use ringlab_core::store::protocol::layout::{Change, MembershipChange};
 use ringlab_core::store::storage::disk::Disk;
 use ringlab_core::store::{Event, Outcome, Request};
-use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
+use ringlab_sim::internal::world::disk::{DiskFaults, MILLION, SimulatedDisk};
 
 use crate::harness::{PRELOADED, RARE_LOSS, Setup, TestCluster, for_each_seed, key};
 

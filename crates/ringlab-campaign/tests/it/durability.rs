@@ -13,7 +13,7 @@ use ringlab_core::store::model::version::Dot;
 use ringlab_core::store::protocol::layout::MembershipChange;
 use ringlab_core::store::storage::disk::Disk;
 use ringlab_core::store::{Event, Outcome, Request};
-use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
+use ringlab_sim::internal::world::disk::{DiskFaults, MILLION, SimulatedDisk};
 
 use crate::harness::{
     Bug, HARDWARE, Invariant, RARE_LOSS, Setup, TestCluster, assert_caught, for_each_seed, key,

@@ -23,10 +23,10 @@ use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::node::{NodeResources, StartOptions};
 use ringlab_core::store::{Event, Input, Outcome, Random, Request, RequestId};
 use ringlab_core::time::Instant;
-pub(crate) use ringlab_sim::world::cluster::Node;
-use ringlab_sim::world::cluster::{Cluster, Detail, InitialState, NodeDisk, Observed};
-use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
-use ringlab_sim::world::random::SimRng;
+pub(crate) use ringlab_sim::internal::world::cluster::Node;
+use ringlab_sim::internal::world::cluster::{Cluster, Detail, InitialState, NodeDisk, Observed};
+use ringlab_sim::internal::world::disk::{DiskFaults, MILLION, SimulatedDisk};
+use ringlab_sim::internal::world::random::SimRng;
 
 pub(crate) use self::bugs::{Bug, FIRST_JOINER, InjectedBug, LOST};
 use self::checks::Checks;

@@ -3,7 +3,7 @@
 use ringlab_campaign::history_checker::check_history;
 use ringlab_campaign::operation_history::OperationHistory;
 use ringlab_core::store::model::settings::Setting;
-use ringlab_sim::spec::{ClusterSpec, DatasetSpec, KeySource, Shape};
+use ringlab_sim::internal::spec::{ClusterSpec, DatasetSpec, KeySource, Shape};
 
 /// Opens a link and checks the contents that both format versions share.
 fn open_link(fragment: &str) -> ClusterSpec {

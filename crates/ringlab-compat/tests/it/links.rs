@@ -5,13 +5,13 @@ use std::sync::Arc;
 use ringlab_core::keyspace::KeyspaceBuilder;
 use ringlab_core::ring::NodeId;
 use ringlab_core::time::Instant;
-use ringlab_sim::dataset::loading::Loader;
-use ringlab_sim::dataset::packed::{pack, unpack};
-use ringlab_sim::engine::protocol::{Answer, ClusterSpec, Condition, KeySource};
-use ringlab_sim::lab::protocol::{
+use ringlab_sim::internal::dataset::loading::Loader;
+use ringlab_sim::internal::dataset::packed::{pack, unpack};
+use ringlab_sim::internal::engine::protocol::{Answer, ClusterSpec, Condition, KeySource};
+use ringlab_sim::internal::lab::protocol::{
     Action, Fingerprint, Link, Operation, OperationKind, Skew, Watch, Workload,
 };
-use ringlab_sim::lab::{Lab, words};
+use ringlab_sim::internal::lab::{Lab, words};
 
 #[test]
 fn v1_and_v2_links_open_as_the_same_cluster_without_traffic() {

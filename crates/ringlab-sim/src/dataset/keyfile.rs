@@ -16,8 +16,8 @@ pub const FILE_BYTES_MAX: u64 = 500_000_000;
 /// [`complete`](Self::complete).
 ///
 /// ```
-/// use ringlab_sim::dataset::keyfile::KeyFile;
-/// use ringlab_sim::dataset::loading::Format;
+/// use ringlab_sim::internal::dataset::keyfile::KeyFile;
+/// use ringlab_sim::internal::dataset::loading::Format;
 /// let mut file = KeyFile::new("pets.csv", None);
 /// file.feed(b"key,requ")?;
 /// file.feed(b"ests\ncat,30\ndog,x\ncat,12\n")?;
@@ -25,7 +25,7 @@ pub const FILE_BYTES_MAX: u64 = 500_000_000;
 /// assert_eq!(loaded.report.format, Some(Format::Csv));
 /// assert_eq!(loaded.report.total.requests, 42);
 /// assert_eq!(loaded.report.first_bad[0].line, 3);
-/// # Ok::<(), ringlab_sim::dataset::reader::ReadError>(())
+/// # Ok::<(), ringlab_sim::internal::dataset::reader::ReadError>(())
 /// ```
 pub struct KeyFile {
     label: String,

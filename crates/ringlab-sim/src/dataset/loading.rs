@@ -97,8 +97,8 @@ impl Loader {
     /// `None`.
     ///
     /// ```
-    /// use ringlab_sim::dataset::loading::Loader;
-    /// use ringlab_sim::spec::{DatasetSpec, Shape};
+    /// use ringlab_sim::internal::dataset::loading::Loader;
+    /// use ringlab_sim::internal::spec::{DatasetSpec, Shape};
     /// let spec = DatasetSpec { shape: Shape::Uniform, keys: 1_000, seed: 7 };
     /// let mut loader = Loader::generate(spec)?;
     /// let loaded = loop {
@@ -107,7 +107,7 @@ impl Loader {
     ///     }
     /// };
     /// assert_eq!(loaded.keyspace.len(), 1_000);
-    /// # Ok::<(), ringlab_sim::spec::SpecError>(())
+    /// # Ok::<(), ringlab_sim::internal::spec::SpecError>(())
     /// ```
     pub fn step(&mut self) -> Option<Loaded> {
         match &mut self.state {

@@ -55,11 +55,11 @@ impl ClusterSpec {
     /// # Examples
     ///
     /// ```
-    /// use ringlab_sim::spec::ClusterSpec;
+    /// use ringlab_sim::internal::spec::ClusterSpec;
     /// let spec = ClusterSpec::fresh(7);
     /// let fragment = spec.to_fragment()?;
     /// assert_eq!(ClusterSpec::from_fragment(&fragment)?, spec);
-    /// # Ok::<(), ringlab_sim::spec::FragmentError>(())
+    /// # Ok::<(), ringlab_sim::internal::spec::FragmentError>(())
     /// ```
     pub fn to_fragment(&self) -> Result<String, FragmentError> {
         let bytes = postcard::to_stdvec(&SpecV2::from(self)).map_err(|_| FragmentError::Broken)?;

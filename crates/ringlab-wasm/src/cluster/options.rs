@@ -2,8 +2,8 @@
 
 use ringlab_core::ring::{NodeId, NodeSpec, RingError, Weight, Zone};
 use ringlab_core::store::model::settings::{Setting, SettingError};
-use ringlab_sim::engine::protocol::{self, ClusterSpec, KeySource};
-use ringlab_sim::scenario;
+use ringlab_sim::internal::engine::protocol::{self, ClusterSpec, KeySource};
+use ringlab_sim::internal::scenario;
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
 

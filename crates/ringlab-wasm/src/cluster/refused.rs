@@ -1,7 +1,7 @@
 //! Maps the simulator's rejections to JavaScript error codes.
 
-use ringlab_sim::engine::protocol::{CommandError, SpecError};
-use ringlab_sim::spec::{NODE_POINTS, VIRTUAL_NODES};
+use ringlab_sim::internal::engine::protocol::{CommandError, SpecError};
+use ringlab_sim::internal::spec::{NODE_POINTS, VIRTUAL_NODES};
 use wasm_bindgen::JsValue;
 
 use crate::errors::{error, key_error, limit_error, ring_error};

@@ -10,10 +10,10 @@ use ringlab_core::keyspace;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::settings::Setting;
 use ringlab_core::time::Instant;
-use ringlab_sim::engine::protocol::{
+use ringlab_sim::internal::engine::protocol::{
     self, Answer, ChangeReport, NodeRow, Refusal, StepKind, Trace, TransferProgress,
 };
-use ringlab_sim::engine::{COORDINATOR, COORDINATOR_NAME, Engine};
+use ringlab_sim::internal::engine::{COORDINATOR, COORDINATOR_NAME, Engine};
 use serde::Serialize;
 
 /// The cluster's observable state.

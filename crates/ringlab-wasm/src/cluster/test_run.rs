@@ -1,9 +1,9 @@
 //! Bindings for one run of an application's test. Times are simulated microseconds.
 
 use ringlab_core::time::Instant;
-use ringlab_sim::lab::protocol::{LabError, format_digest};
-use ringlab_sim::lab::test_run::{self, TestOptions};
-use ringlab_sim::world::random::SimRng;
+use ringlab_sim::internal::lab::protocol::{LabError, format_digest};
+use ringlab_sim::internal::lab::test_run::{self, TestOptions};
+use ringlab_sim::internal::world::random::SimRng;
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
 

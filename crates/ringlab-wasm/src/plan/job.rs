@@ -7,7 +7,7 @@ use ringlab_core::keyspace::{self, KeyError};
 use ringlab_plan::internal::Dump;
 use ringlab_plan::placement::topology::Hashed;
 use ringlab_plan::plan::{self, Analysis, Migration, MovedKey, Report};
-use ringlab_sim::dataset::reader::{self, Reader};
+use ringlab_sim::internal::dataset::reader::{self, Reader};
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
 

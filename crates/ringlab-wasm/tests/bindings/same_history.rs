@@ -6,8 +6,8 @@ use std::time::Duration;
 use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::hash::token;
 use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
-use ringlab_sim::engine::Engine;
-use ringlab_sim::engine::protocol::{
+use ringlab_sim::internal::engine::Engine;
+use ringlab_sim::internal::engine::protocol::{
     ClusterSpec, Command, Fault, KeySource, NewNode, Request, User,
 };
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]

@@ -20,12 +20,12 @@ const SHARED: &[&str] = &[
     "ringlab_core::ring",
     "ringlab_core::store::model",
     "ringlab_core::time",
-    "ringlab_sim::dataset::loading",
-    "ringlab_sim::dataset::reader",
-    "ringlab_sim::engine::protocol",
-    "ringlab_sim::lab::protocol",
-    "ringlab_sim::lab::sampling::SAMPLE_KEYS",
-    "ringlab_sim::spec",
+    "ringlab_sim::internal::dataset::loading",
+    "ringlab_sim::internal::dataset::reader",
+    "ringlab_sim::internal::engine::protocol",
+    "ringlab_sim::internal::lab::protocol",
+    "ringlab_sim::internal::lab::sampling::SAMPLE_KEYS",
+    "ringlab_sim::internal::spec",
 ];
 
 /// Returns whether the file at `path` in a crate's `src/` must not use `target`, although no layer forbids it.
@@ -75,7 +75,7 @@ mod tests {
     #[test]
     fn only_worker_may_use_engine() {
         for text in [
-            "use ringlab_sim::engine::{Engine, protocol::Command};",
+            "use ringlab_sim::internal::engine::{Engine, protocol::Command};",
             "use ringlab_core::store::node::Node;",
             "use ringlab_sim::*;",
         ] {
@@ -102,7 +102,7 @@ mod tests {
     fn ui_may_use_protocol_types() {
         assert!(allows(
             "web/src/app.rs",
-            "use ringlab_sim::engine::protocol::Command;"
+            "use ringlab_sim::internal::engine::protocol::Command;"
         ));
     }
 }

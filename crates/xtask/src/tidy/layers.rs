@@ -38,7 +38,9 @@ const CRATES: &[(&str, &[&str])] = &[
     ("crates/ringlab-plan/src/", &["placement", "plan"]),
     (
         "crates/ringlab-sim/src/",
-        &["world", "spec", "dataset", "engine", "lab", "scenario"],
+        &[
+            "world", "spec", "dataset", "engine", "lab", "scenario", "internal",
+        ],
     ),
     // The empty path stands for all other modules.
     ("crates/ringlab-campaign/src/", &["", "run", "shrink"]),

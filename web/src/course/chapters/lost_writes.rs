@@ -1,7 +1,7 @@
 //! Chapter 4: failed puts that take effect, and successful ones that are lost.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Condition, Fault, User};
+use ringlab_sim::internal::engine::protocol::{Condition, Fault, User};
 
 use super::{VALUE_OR_ERROR, VALUES};
 use crate::course::findings::{Finding, holders, latest, quoted};

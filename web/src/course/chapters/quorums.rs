@@ -1,7 +1,7 @@
 //! Chapter 3: replicas, quorums and stale reads.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Fault, User};
+use ringlab_sim::internal::engine::protocol::{Fault, User};
 
 use super::{VALUE_OR_ERROR, VALUES};
 use crate::course::step::{Step, Text, YES_OR_NO, act, crash, get};

@@ -1,7 +1,7 @@
 //! Chapter 6: how a failure is noticed, and how a replica catches up.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Command, Condition, Fault, Setting, User};
+use ringlab_sim::internal::engine::protocol::{Command, Condition, Fault, Setting, User};
 
 use crate::course::findings::{Facts, Finding, NO_CHOICE, holders, latest, quoted};
 use crate::course::step::{Step, Text, YES_OR_NO, act, crash};

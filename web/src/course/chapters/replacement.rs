@@ -1,7 +1,7 @@
 //! Chapter 8: removing and replacing nodes under traffic.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::Command;
+use ringlab_sim::internal::engine::protocol::Command;
 
 use super::SAMPLE;
 use crate::course::findings::Finding;

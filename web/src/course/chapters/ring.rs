@@ -1,7 +1,7 @@
 //! Chapter 1: how consistent hashing places keys, and how few a join moves.
 
 use ringlab_core::ring::hash::token;
-use ringlab_sim::engine::protocol::{Request, UndoAction};
+use ringlab_sim::internal::engine::protocol::{Request, UndoAction};
 
 use crate::course::findings::{Facts, Finding, NO_CHOICE, has_succeeded, quoted};
 use crate::course::step::{Step, Subtask, Text, add_node};

@@ -1,6 +1,6 @@
 //! Chapter 5: concurrent writes, and how to merge them.
 
-use ringlab_sim::engine::protocol::{Command, User};
+use ringlab_sim::internal::engine::protocol::{Command, User};
 
 use crate::course::findings::{Facts, Finding, NO_CHOICE, has_succeeded, latest, quoted};
 use crate::course::step::{Step, Subtask, Text, act, get, held_put};

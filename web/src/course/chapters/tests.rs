@@ -1,8 +1,8 @@
 //! Follows each step of the course as its text asks, and checks what the page then says.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Command, Fault, Request, User};
-use ringlab_sim::lab::protocol::{Action, Fate, HeldMessage};
+use ringlab_sim::internal::engine::protocol::{Command, Fault, Request, User};
+use ringlab_sim::internal::lab::protocol::{Action, Fate, HeldMessage};
 
 use super::*;
 use crate::course::findings::{Facts, Finding, NO_CHOICE};

@@ -1,6 +1,6 @@
 //! Chapter 2: what many points per node even out, and what they do not.
 
-use ringlab_sim::engine::protocol::Command;
+use ringlab_sim::internal::engine::protocol::Command;
 
 use super::SAMPLE;
 use crate::course::findings::{Facts, Finding};

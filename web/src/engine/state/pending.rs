@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use ringlab_sim::engine::protocol::{ClusterSpec, Command, Snapshot, Subject};
+use ringlab_sim::internal::engine::protocol::{ClusterSpec, Command, Snapshot, Subject};
 use yew::AttrValue;
 
 use crate::ui::settings::value_text;

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use ringlab_sim::engine::protocol::{CommandError, Refusal, Subject};
+use ringlab_sim::internal::engine::protocol::{CommandError, Refusal, Subject};
 use yew::AttrValue;
 
 use crate::format::text;

@@ -4,7 +4,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::Answer;
+use ringlab_sim::internal::engine::protocol::Answer;
 
 use super::EngineState;
 

@@ -4,8 +4,8 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::dataset::loading::{Loading, Stage};
-use ringlab_sim::engine::protocol::{Command, CommandError, Refusal, Revisions, Setting};
+use ringlab_sim::internal::dataset::loading::{Loading, Stage};
+use ringlab_sim::internal::engine::protocol::{Command, CommandError, Refusal, Revisions, Setting};
 
 use super::*;
 

@@ -9,8 +9,10 @@ use std::rc::Rc;
 
 use ringlab_core::ring::hash::Token;
 use ringlab_core::ring::{Replication, Ring, TokenRange};
-use ringlab_sim::engine::protocol::{Cause, Condition, HistoryEntry, Inspect, NAMED_KEYS_MAX};
-use ringlab_sim::lab::protocol::{ReplicaVersions, Watch};
+use ringlab_sim::internal::engine::protocol::{
+    Cause, Condition, HistoryEntry, Inspect, NAMED_KEYS_MAX,
+};
+use ringlab_sim::internal::lab::protocol::{ReplicaVersions, Watch};
 
 use super::*;
 use crate::engine::state::EngineState;

@@ -1,6 +1,6 @@
 //! Says what a failure costs, why, and what helps.
 
-use ringlab_sim::engine::protocol::{Impact, Member};
+use ringlab_sim::internal::engine::protocol::{Impact, Member};
 
 use super::{Bar, Change, KEYS, Summary, bars};
 use crate::format::numbers::percent_of;

@@ -1,6 +1,6 @@
 //! Says what a change of nodes moves, and why if that is surprising.
 
-use ringlab_sim::engine::protocol::{Cause, Member, UndoAction};
+use ringlab_sim::internal::engine::protocol::{Cause, Member, UndoAction};
 
 use super::{Change, Progress, Summary, bars};
 use crate::format::numbers::{percent_of, ratio};

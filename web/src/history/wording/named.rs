@@ -3,7 +3,7 @@
 use ringlab_core::internal::sorted;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::{Token, token};
-use ringlab_sim::engine::protocol::{HistoryEntry, KeyMove, Member};
+use ringlab_sim::internal::engine::protocol::{HistoryEntry, KeyMove, Member};
 
 use super::{Change, Progress, Summary};
 use crate::format::key_names;

@@ -1,6 +1,6 @@
 //! Says what a new number of virtual nodes or of copies has achieved.
 
-use ringlab_sim::engine::protocol::Cause;
+use ringlab_sim::internal::engine::protocol::Cause;
 
 use super::{Bar, Change, Progress, Summary};
 use crate::format::numbers::ratio;

@@ -2,8 +2,8 @@
 
 use ringlab_core::internal::sorted;
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Health, NodeRow, NodeTable};
-use ringlab_sim::lab::protocol::{KeyWrite, ReplicaVersions};
+use ringlab_sim::internal::engine::protocol::{Health, NodeRow, NodeTable};
+use ringlab_sim::internal::lab::protocol::{KeyWrite, ReplicaVersions};
 
 use crate::engine::nodes::{name_of, present};
 use crate::engine::state::EngineState;

@@ -1,8 +1,8 @@
 //! Names a node's condition, and finds the faults that cause and end it.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Condition, Fault, NodeRow, NodeState, NodeTable};
-use ringlab_sim::lab::protocol::{Frame, Impairments};
+use ringlab_sim::internal::engine::protocol::{Condition, Fault, NodeRow, NodeState, NodeTable};
+use ringlab_sim::internal::lab::protocol::{Frame, Impairments};
 
 use crate::ui::widgets::Tone;
 

@@ -2,8 +2,10 @@
 
 use std::rc::Rc;
 
-use ringlab_sim::engine::protocol::{Command, Fault, NodeTable, Phase, Subject, TransferProgress};
-use ringlab_sim::lab::protocol::{Action as LabAction, Skew};
+use ringlab_sim::internal::engine::protocol::{
+    Command, Fault, NodeTable, Phase, Subject, TransferProgress,
+};
+use ringlab_sim::internal::lab::protocol::{Action as LabAction, Skew};
 use yew::prelude::*;
 
 use super::cards::has_large_cards;

@@ -1,7 +1,7 @@
 //! The controls below the picture that pick a held message and decide what becomes of it.
 
-use ringlab_sim::engine::protocol::{COORDINATOR, Fault};
-use ringlab_sim::lab::protocol::{
+use ringlab_sim::internal::engine::protocol::{COORDINATOR, Fault};
+use ringlab_sim::internal::lab::protocol::{
     Action as LabAction, Fate, Frame, HELD_DELAY_SECONDS, HeldMessage, Party, UserRequest,
 };
 use yew::prelude::*;

@@ -3,7 +3,7 @@
 
 mod past;
 
-use ringlab_sim::engine::protocol::{Condition, Health};
+use ringlab_sim::internal::engine::protocol::{Condition, Health};
 use yew::prelude::*;
 
 pub(super) use self::past::use_past_change;

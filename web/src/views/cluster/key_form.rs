@@ -1,7 +1,7 @@
 //! The form beside the picture that puts and gets a key.
 
-use ringlab_sim::engine::protocol::{Answer, Command, Request, Subject, User};
-use ringlab_sim::lab::protocol::{Action as LabAction, ActionKind, Control, Frame};
+use ringlab_sim::internal::engine::protocol::{Answer, Command, Request, Subject, User};
+use ringlab_sim::internal::lab::protocol::{Action as LabAction, ActionKind, Control, Frame};
 use yew::prelude::*;
 
 use super::held::{self, HoldSwitch};

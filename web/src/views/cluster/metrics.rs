@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::time::Instant;
-use ringlab_sim::lab::protocol::{self, MarkerKind, Sample};
+use ringlab_sim::internal::lab::protocol::{self, MarkerKind, Sample};
 use yew::prelude::*;
 
 use crate::charts::{Axis, Colour, LineChart, Marker, Series, Unit};

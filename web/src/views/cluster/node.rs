@@ -5,8 +5,10 @@ mod internals;
 use std::fmt::Display;
 use std::str::FromStr;
 
-use ringlab_sim::engine::protocol::{Command, Condition, Fault, NodeRow, NodeTable, Subject};
-use ringlab_sim::lab::protocol::{Action as LabAction, Control};
+use ringlab_sim::internal::engine::protocol::{
+    Command, Condition, Fault, NodeRow, NodeTable, Subject,
+};
+use ringlab_sim::internal::lab::protocol::{Action as LabAction, Control};
 use yew::prelude::*;
 
 use self::internals::Internals;

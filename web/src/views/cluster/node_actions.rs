@@ -1,7 +1,7 @@
 //! The buttons below the picture while a node is selected. Each keeps its place whatever the node's state.
 
 use ringlab_core::ring::Weight;
-use ringlab_sim::engine::protocol::{Command, Fault, NodeRow, Subject};
+use ringlab_sim::internal::engine::protocol::{Command, Fault, NodeRow, Subject};
 use yew::prelude::*;
 
 use super::faults::{

@@ -9,8 +9,8 @@ mod table;
 
 use std::rc::Rc;
 
-use ringlab_sim::engine::protocol::{NodeState, WAITING_MAX};
-use ringlab_sim::spec::NODES_MAX;
+use ringlab_sim::internal::engine::protocol::{NodeState, WAITING_MAX};
+use ringlab_sim::internal::spec::NODES_MAX;
 use yew::prelude::*;
 
 use self::add::AddNode;

@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use ringlab_core::time::Instant;
-use ringlab_sim::lab::protocol::{BranchId, BranchInfo, Control, Marker, MarkerKind, Seeking};
+use ringlab_sim::internal::lab::protocol::{
+    BranchId, BranchInfo, Control, Marker, MarkerKind, Seeking,
+};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 

@@ -1,7 +1,7 @@
 //! The buttons that lead out of a blocked state.
 
-use ringlab_sim::engine::protocol::{Command, Condition, Fault, NodeRow};
-use ringlab_sim::lab::protocol::Control;
+use ringlab_sim::internal::engine::protocol::{Command, Condition, Fault, NodeRow};
+use ringlab_sim::internal::lab::protocol::Control;
 use yew::prelude::*;
 
 use super::PanelProps;

@@ -7,7 +7,7 @@ mod trace;
 mod wrong_read;
 
 use ringlab_core::ring::hash::token;
-use ringlab_sim::engine::protocol::{Request as ClientRequest, Subject, User};
+use ringlab_sim::internal::engine::protocol::{Request as ClientRequest, Subject, User};
 use yew::prelude::*;
 
 use self::trace::TraceView;

@@ -10,8 +10,8 @@ mod sidebar;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::token;
-use ringlab_sim::engine::protocol::{Command, Condition, Inspect, NodeState, Setting};
-use ringlab_sim::lab::protocol::ActionKind;
+use ringlab_sim::internal::engine::protocol::{Command, Condition, Inspect, NodeState, Setting};
+use ringlab_sim::internal::lab::protocol::ActionKind;
 use yew::prelude::*;
 
 use self::controls::Controls;

@@ -6,8 +6,8 @@ pub mod text;
 
 use std::sync::Arc;
 
-use ringlab_sim::engine::protocol::{ClusterSpec, Command, CurrentSettings, Setting};
-use ringlab_sim::lab::protocol::{Control, format_digest};
+use ringlab_sim::internal::engine::protocol::{ClusterSpec, Command, CurrentSettings, Setting};
+use ringlab_sim::internal::lab::protocol::{Control, format_digest};
 use yew::{Callback, Html, component, html};
 
 use self::table::SettingsTable;

@@ -1,6 +1,6 @@
 //! Chooses the request that the picture animates, and the state to draw its step on.
 
-use ringlab_sim::lab::protocol::{ActionKind, OperationKind};
+use ringlab_sim::internal::lab::protocol::{ActionKind, OperationKind};
 
 use super::test::outdated_after;
 use super::{Feature, PanelProps, Part};

@@ -5,8 +5,8 @@ mod text;
 use std::iter::once;
 
 use ringlab_core::time::Instant;
-use ringlab_sim::engine::protocol::Condition;
-use ringlab_sim::lab::protocol::{
+use ringlab_sim::internal::engine::protocol::Condition;
+use ringlab_sim::internal::lab::protocol::{
     LostUpdate, MarkerKind, OperationSummary, Party, TestReport, TestedKey,
 };
 use yew::prelude::*;

@@ -1,6 +1,6 @@
 //! Controls for the background workload and the network.
 
-use ringlab_sim::lab::protocol::{Action, DELAY_MS_MAX, RATE_MAX, Skew, Workload};
+use ringlab_sim::internal::lab::protocol::{Action, DELAY_MS_MAX, RATE_MAX, Skew, Workload};
 use yew::prelude::*;
 
 use super::PanelProps;

@@ -1,7 +1,7 @@
 //! The form for generating a synthetic dataset.
 
-use ringlab_sim::engine::protocol::{DatasetSpec, KeySource, Shape};
-use ringlab_sim::spec::{EXPONENT_MAX, KEYS_MAX};
+use ringlab_sim::internal::engine::protocol::{DatasetSpec, KeySource, Shape};
+use ringlab_sim::internal::spec::{EXPONENT_MAX, KEYS_MAX};
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlSelectElement, SubmitEvent};
 use yew::{

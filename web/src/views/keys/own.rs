@@ -1,6 +1,6 @@
 //! Takes the user's own keys, pasted or as a file, or else a dozen words to try.
 
-use ringlab_sim::engine::protocol::KeySource;
+use ringlab_sim::internal::engine::protocol::KeySource;
 use web_sys::{File, HtmlTextAreaElement};
 use yew::prelude::*;
 

@@ -1,6 +1,6 @@
 //! The first rows of the user's file, with controls that correct the reader's guesses.
 
-use ringlab_sim::dataset::reader::{Options, Report, Role, Syntax};
+use ringlab_sim::internal::dataset::reader::{Options, Report, Role, Syntax};
 use yew::prelude::*;
 
 use super::Props;

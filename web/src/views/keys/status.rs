@@ -1,7 +1,7 @@
 //! Says which keys are in use, and how the latest load went.
 
-use ringlab_sim::dataset::loading::{ImportReport, Stage};
-use ringlab_sim::engine::protocol::KeySource;
+use ringlab_sim::internal::dataset::loading::{ImportReport, Stage};
+use ringlab_sim::internal::engine::protocol::KeySource;
 use yew::prelude::*;
 
 use crate::engine::EngineHandle;

@@ -1,6 +1,6 @@
 //! Puts the server's health report into the headline that the simulated cluster has.
 
-use ringlab_sim::engine::protocol::Condition;
+use ringlab_sim::internal::engine::protocol::Condition;
 use yew::prelude::*;
 
 use super::model::Cluster;

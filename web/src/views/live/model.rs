@@ -5,7 +5,7 @@ use ringlab_client::{
     ValkeyStatus,
 };
 use ringlab_core::ring::{NodeId, NodeSpec, RingError};
-use ringlab_sim::engine::protocol::Condition;
+use ringlab_sim::internal::engine::protocol::Condition;
 
 use crate::charts::Transfer;
 

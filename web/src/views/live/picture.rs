@@ -6,9 +6,9 @@ use ringlab_client::Placement;
 use ringlab_core::ring::hash::{Token, token};
 use ringlab_core::ring::{NodeId, Ring, Spread};
 use ringlab_plan::placement::redis_slot;
-use ringlab_sim::engine::protocol::{Condition, fair_shares};
-use ringlab_sim::lab::protocol::{KeySample, KeyState, SampledKey};
-use ringlab_sim::lab::sampling::SAMPLE_KEYS;
+use ringlab_sim::internal::engine::protocol::{Condition, fair_shares};
+use ringlab_sim::internal::lab::protocol::{KeySample, KeyState, SampledKey};
+use ringlab_sim::internal::lab::sampling::SAMPLE_KEYS;
 use yew::prelude::*;
 
 use super::ClusterProps;

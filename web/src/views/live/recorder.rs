@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use ringlab_core::ring::hash::{Token, token};
 use ringlab_core::ring::{NodeId, NodeSpec, Replication, Ring};
-use ringlab_sim::engine::protocol::{
+use ringlab_sim::internal::engine::protocol::{
     Cause, Condition, HISTORY_MAX, HistoryEntry, Impact, UndoAction,
 };
 

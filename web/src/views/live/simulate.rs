@@ -3,8 +3,8 @@
 use percent_encoding::percent_decode_str;
 use ringlab_client::{Placement, Sample, SettingEntry, SettingList};
 use ringlab_core::store::model::settings::{Setting, SettingError, Settings};
-use ringlab_sim::lab::protocol::Link;
-use ringlab_sim::spec::{self, ClusterSpec, KeySource};
+use ringlab_sim::internal::lab::protocol::Link;
+use ringlab_sim::internal::spec::{self, ClusterSpec, KeySource};
 use yew::prelude::*;
 
 use super::ClusterProps;

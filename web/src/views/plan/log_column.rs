@@ -1,7 +1,7 @@
 //! Warns when a log's keys are not what the topology hashes, and offers the column that is.
 
-use ringlab_sim::dataset::reader::{Role, Syntax};
-use ringlab_sim::engine::protocol::KeySource;
+use ringlab_sim::internal::dataset::reader::{Role, Syntax};
+use ringlab_sim::internal::engine::protocol::KeySource;
 use yew::prelude::*;
 
 use super::planner::use_planner;

@@ -4,8 +4,8 @@ pub(crate) mod released;
 
 use ringlab_core::ring::Weight;
 use ringlab_core::ring::hash::token;
-use ringlab_sim::engine::protocol::{Command, Fault, Request, Setting};
-use ringlab_sim::lab::protocol::Action;
+use ringlab_sim::internal::engine::protocol::{Command, Fault, Request, Setting};
+use ringlab_sim::internal::lab::protocol::Action;
 use serde::{Deserialize, Serialize};
 
 use super::address::Chapter;

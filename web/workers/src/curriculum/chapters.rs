@@ -10,8 +10,8 @@ mod zones;
 mod replacement;
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Answer, Command, Fault, Setting, User};
-use ringlab_sim::lab::protocol::UserRequest;
+use ringlab_sim::internal::engine::protocol::{Answer, Command, Fault, Setting, User};
+use ringlab_sim::internal::lab::protocol::UserRequest;
 
 use super::address::{Chapter, Place};
 use super::attempt::Attempt;

@@ -8,8 +8,8 @@ mod released;
 
 use ringlab_core::ring::hash::token;
 use ringlab_core::ring::{NodeId, Replication, Ring};
-use ringlab_sim::engine::protocol::ClusterSpec;
-use ringlab_sim::lab::protocol::{Link, RunSummary, TimedAction, USER_REQUESTS_MAX};
+use ringlab_sim::internal::engine::protocol::ClusterSpec;
+use ringlab_sim::internal::lab::protocol::{Link, RunSummary, TimedAction, USER_REQUESTS_MAX};
 
 pub(super) use self::budget::Faults;
 use super::attempt::{Attempt, Brief, Status, Verdict};

@@ -1,6 +1,6 @@
 //! User-facing text and formatting helpers that belong to no single panel.
 
-use ringlab_sim::engine::protocol::User;
+use ringlab_sim::internal::engine::protocol::User;
 
 use std::fmt::Display;
 

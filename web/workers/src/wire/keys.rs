@@ -1,7 +1,7 @@
 //! Messages about the user's files.
 
-use ringlab_sim::dataset::reader::{Options, Report};
-use ringlab_sim::engine::protocol::KeySource;
+use ringlab_sim::internal::dataset::reader::{Options, Report};
+use ringlab_sim::internal::engine::protocol::KeySource;
 use serde::{Deserialize, Serialize};
 
 use super::Channel;

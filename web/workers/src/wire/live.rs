@@ -1,6 +1,6 @@
 //! Copies a live cluster into the simulation.
 
-use ringlab_sim::lab::protocol::Link;
+use ringlab_sim::internal::lab::protocol::Link;
 use serde::{Deserialize, Serialize};
 
 use super::Channel;

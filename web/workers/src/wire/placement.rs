@@ -1,6 +1,6 @@
 //! A placement of keys that does not come from the simulated cluster, as the ring draws it.
 
-use ringlab_sim::lab::protocol::KeySample;
+use ringlab_sim::internal::lab::protocol::KeySample;
 use serde::{Deserialize, Serialize};
 
 use crate::spans::Span;

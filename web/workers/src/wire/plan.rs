@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use ringlab_plan::placement::topology::Hashed;
 use ringlab_plan::plan::{Balance, Comparison, Failures, Measure, Plan, Terms};
-use ringlab_sim::engine::protocol::ClusterSpec;
+use ringlab_sim::internal::engine::protocol::ClusterSpec;
 use serde::{Deserialize, Serialize};
 
 use super::Channel;

@@ -3,7 +3,7 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab_sim::engine::protocol::Command;
+use ringlab_sim::internal::engine::protocol::Command;
 
 use super::*;
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use gloo::events::EventListener;
 use js_sys::Uint8Array;
-use ringlab_sim::engine::protocol::ClusterSpec;
+use ringlab_sim::internal::engine::protocol::ClusterSpec;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::JsCast;

@@ -5,7 +5,7 @@ mod tests;
 
 use std::rc::Rc;
 
-use ringlab_sim::lab::Lab;
+use ringlab_sim::internal::lab::Lab;
 
 use super::service::Service;
 use super::state::WorkerState;

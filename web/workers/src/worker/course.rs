@@ -1,6 +1,6 @@
 //! Builds the run with which a step or a challenge of the course starts.
 
-use ringlab_sim::lab::protocol::Link;
+use ringlab_sim::internal::lab::protocol::Link;
 
 use crate::curriculum::address::Address;
 use crate::curriculum::attempt::Attempt;

@@ -5,10 +5,10 @@ use std::rc::Rc;
 use std::sync::{Arc, Weak};
 
 use ringlab_core::keyspace::Keyspace;
-use ringlab_sim::dataset::packed::{pack, unpack};
-use ringlab_sim::engine::protocol::KeySource;
-use ringlab_sim::lab::protocol::{FILE_BYTES_MAX, FILE_EXTENSION, Link, LinkError};
-use ringlab_sim::spec::Write;
+use ringlab_sim::internal::dataset::packed::{pack, unpack};
+use ringlab_sim::internal::engine::protocol::KeySource;
+use ringlab_sim::internal::lab::protocol::{FILE_BYTES_MAX, FILE_EXTENSION, Link, LinkError};
+use ringlab_sim::internal::spec::Write;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::File;
 

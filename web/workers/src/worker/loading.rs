@@ -4,11 +4,11 @@
 use std::rc::Rc;
 
 use js_sys::{Reflect, Uint8Array};
-use ringlab_sim::dataset::keyfile::{FILE_BYTES_MAX, KeyFile};
-use ringlab_sim::dataset::loading::{ImportError, ImportReport, Loaded, Loader, Loading};
-use ringlab_sim::dataset::reader::{Options, ReadError, Reader};
-use ringlab_sim::engine::protocol::KeySource;
-use ringlab_sim::lab::words;
+use ringlab_sim::internal::dataset::keyfile::{FILE_BYTES_MAX, KeyFile};
+use ringlab_sim::internal::dataset::loading::{ImportError, ImportReport, Loaded, Loader, Loading};
+use ringlab_sim::internal::dataset::reader::{Options, ReadError, Reader};
+use ringlab_sim::internal::engine::protocol::KeySource;
+use ringlab_sim::internal::lab::words;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{File, ReadableStream, ReadableStreamDefaultReader};

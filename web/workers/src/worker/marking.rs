@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab_core::time::Instant;
-use ringlab_sim::dataset::loading::Loader;
-use ringlab_sim::engine::protocol::KeySource;
-use ringlab_sim::lab::protocol::{Link, TimedAction};
-use ringlab_sim::lab::{Lab, words};
+use ringlab_sim::internal::dataset::loading::Loader;
+use ringlab_sim::internal::engine::protocol::KeySource;
+use ringlab_sim::internal::lab::protocol::{Link, TimedAction};
+use ringlab_sim::internal::lab::{Lab, words};
 use wasm_bindgen_futures::spawn_local;
 
 use self::pasted::Entry;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab_core::keyspace::Keyspace;
-use ringlab_sim::engine::protocol::KeySource;
-use ringlab_sim::lab::protocol::Link;
+use ringlab_sim::internal::engine::protocol::KeySource;
+use ringlab_sim::internal::lab::protocol::Link;
 
 use super::course::named;
 use crate::curriculum::address::{Address, PLAY, RESUME};

@@ -9,7 +9,7 @@ use gloo::events::EventListener;
 use js_sys::{Array, Uint8Array};
 use ringlab_core::keyspace::Keyspace;
 use ringlab_plan::internal::Dump;
-use ringlab_sim::engine::protocol::ClusterSpec;
+use ringlab_sim::internal::engine::protocol::ClusterSpec;
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;

@@ -5,9 +5,9 @@ use std::rc::Rc;
 use std::sync::{Arc, Weak};
 
 use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
-use ringlab_sim::engine::protocol::{ClusterSpec, KeySource};
-use ringlab_sim::lab::protocol::{Link, Poll};
-use ringlab_sim::lab::{Lab, words};
+use ringlab_sim::internal::engine::protocol::{ClusterSpec, KeySource};
+use ringlab_sim::internal::lab::protocol::{Link, Poll};
+use ringlab_sim::internal::lab::{Lab, words};
 use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 

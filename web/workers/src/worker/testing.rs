@@ -1,7 +1,7 @@
 //! Helpers for the tests of both the workers and the page.
 
-use ringlab_sim::lab::Lab;
-use ringlab_sim::lab::protocol::Link;
+use ringlab_sim::internal::lab::Lab;
+use ringlab_sim::internal::lab::protocol::Link;
 
 use super::marking::keys_of;
 

@@ -1,7 +1,7 @@
 //! Decodes key files with the browser's `TextDecoder`, which keeps the tables of the East Asian
 //! encodings out of the download.
 
-use ringlab_sim::dataset::reader::Transcoder;
+use ringlab_sim::internal::dataset::reader::Transcoder;
 use web_sys::{TextDecodeOptions, TextDecoder, TextDecoderOptions};
 
 /// `None` if the browser lacks the encoding, in which case nothing can be decoded.

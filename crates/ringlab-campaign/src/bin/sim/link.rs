@@ -7,12 +7,12 @@ use std::sync::Arc;
 
 use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab_core::time::Instant;
-use ringlab_sim::dataset::keyfile::KeyFile;
-use ringlab_sim::dataset::loading::{Loader, SAMPLE};
-use ringlab_sim::dataset::packed::unpack;
-use ringlab_sim::lab::protocol::{FILE_EXTENSION, Link, Watch, format_digest};
-use ringlab_sim::lab::{Lab, words};
-use ringlab_sim::spec::KeySource;
+use ringlab_sim::internal::dataset::keyfile::KeyFile;
+use ringlab_sim::internal::dataset::loading::{Loader, SAMPLE};
+use ringlab_sim::internal::dataset::packed::unpack;
+use ringlab_sim::internal::lab::protocol::{FILE_EXTENSION, Link, Watch, format_digest};
+use ringlab_sim::internal::lab::{Lab, words};
+use ringlab_sim::internal::spec::KeySource;
 
 const SMALL_SAMPLE: &[u8] = include_bytes!("../../../../ringlab-sim/data/npm-downloads-5k.csv");
 

@@ -18,8 +18,8 @@ use crate::oracle::Flaw;
 use crate::script::{Keep, MembershipAction};
 use crate::trial::{Trial, TrialAction};
 use crate::workload::api::{Hooks, Response};
-use ringlab_sim::world::fault::Fault;
-use ringlab_sim::world::settings::SMALL_SETTINGS;
+use ringlab_sim::internal::world::fault::Fault;
+use ringlab_sim::internal::world::settings::SMALL_SETTINGS;
 
 const SEEDS: u64 = 150;
 

@@ -11,7 +11,7 @@ use crate::fault::{NodeIndex, ScriptedFault};
 use crate::script::{Action, Choice, Keep, MembershipAction, Recipients};
 use crate::trial::{Trial, TrialAction};
 use crate::workload::{Operation, Size};
-use ringlab_sim::world::settings::SMALL_SETTINGS;
+use ringlab_sim::internal::world::settings::SMALL_SETTINGS;
 
 const NODES: u32 = 5;
 const KEYS: u32 = 12;

@@ -7,7 +7,7 @@ use super::*;
 use crate::checker::Exception;
 use crate::script::Keep;
 use crate::trial::{Trial, TrialAction};
-use ringlab_sim::world::fault::Fault;
+use ringlab_sim::internal::world::fault::Fault;
 
 /// Returns a trial of three servers without faults or requests.
 fn quiet_trial() -> Trial {

@@ -7,7 +7,7 @@ use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::{Request, RequestId};
 
-use ringlab_sim::world::cluster::Node;
+use ringlab_sim::internal::world::cluster::Node;
 
 /// By default, no hook changes anything.
 #[derive(Clone, Copy)]

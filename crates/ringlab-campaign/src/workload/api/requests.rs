@@ -13,7 +13,7 @@ use ringlab_core::time::Instant;
 
 use super::{Hooks, Quorums};
 use crate::oracle::{Intent, Oracle};
-use ringlab_sim::world::cluster::{Cluster, Node};
+use ringlab_sim::internal::world::cluster::{Cluster, Node};
 
 /// Keeps request numbers distinct from those of the other workloads.
 const REQUEST_NUMBER_OFFSET: u64 = 1 << 42;

@@ -18,7 +18,7 @@ use super::requests::{Job, Requests, Restart, placement};
 use super::watcher::Watcher;
 use super::{ApiKey, CONTENT_TYPE, Call, CallRecord, Quorums, Read, Replaces, Response};
 use crate::oracle::Oracle;
-use ringlab_sim::world::cluster::{Cluster, Observed};
+use ringlab_sim::internal::world::cluster::{Cluster, Observed};
 
 const DEPLOYMENT: Deployment = Deployment::new(ClusterId(0), true);
 

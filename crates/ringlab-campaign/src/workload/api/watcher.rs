@@ -11,7 +11,7 @@ use ringlab_core::internal::protocol::Record;
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::time::Instant;
 
-use ringlab_sim::world::cluster::Cluster;
+use ringlab_sim::internal::world::cluster::Cluster;
 
 /// The time between reads of a key that cannot be read.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);

@@ -8,12 +8,12 @@ use ringlab_core::ring::{NodeId, NodeSpec};
 use ringlab_core::store::model::settings::{AntiEntropy, Setting};
 use ringlab_core::store::node::{StartError, StartOptions};
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_sim::world::disk::{MILLION, SimulatedDisk};
-use ringlab_sim::world::network::NetworkFault;
+use ringlab_sim::internal::world::disk::{MILLION, SimulatedDisk};
+use ringlab_sim::internal::world::network::NetworkFault;
 
 use super::setup::{DISK_JITTER, TAIL_LATENCY, spec};
 use super::{Bug, Invariant, TestCluster};
-use ringlab_sim::world::fault::Fault;
+use ringlab_sim::internal::world::fault::Fault;
 
 const LATENCY_FAULT_ID: u32 = 0;
 const PARTITION_FAULT_ID: u32 = 1;

@@ -10,7 +10,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::layout::{Change, Step};
 use ringlab_core::store::storage::RangeSet;
-use ringlab_sim::world::cluster::{Cluster, Node, Tampered};
+use ringlab_sim::internal::world::cluster::{Cluster, Node, Tampered};
 
 /// The lowest id of a joining node in tests that inject bugs.
 pub(crate) const FIRST_JOINER: u32 = 5;

@@ -19,7 +19,7 @@ use ringlab_core::store::model::settings::{Setting, Settings};
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::layout::{Layout, Step};
 use ringlab_core::store::{Event, Outcome, RequestId};
-use ringlab_sim::world::cluster::{Cluster, Node, Observed};
+use ringlab_sim::internal::world::cluster::{Cluster, Node, Observed};
 
 /// The default number of steps between scans of all keys. Progress in a membership change also
 /// triggers a scan.

@@ -5,9 +5,9 @@ use std::cell::{Cell, RefCell};
 use ringlab_core::internal::protocol::{AntiEntropyMessage, Command, Message, Options};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::Random;
-use ringlab_sim::world::cluster::Interceptor;
-use ringlab_sim::world::cluster::{Cluster, Tampered};
-use ringlab_sim::world::random::SimRng;
+use ringlab_sim::internal::world::cluster::Interceptor;
+use ringlab_sim::internal::world::cluster::{Cluster, Tampered};
+use ringlab_sim::internal::world::random::SimRng;
 
 use super::{Bug, Setup};
 

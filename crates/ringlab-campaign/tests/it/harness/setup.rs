@@ -9,10 +9,10 @@ use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::settings::{
     GossipSettings, HintSettings, ReadRepair, Setting, Settings, Strictness,
 };
-use ringlab_sim::world::cluster::WorldOptions;
-use ringlab_sim::world::disk::{DiskFaults, DiskOptions, MILLION};
-use ringlab_sim::world::network::{LinkSelector, NetworkFault, NetworkOptions};
-use ringlab_sim::world::settings::BASE_SETTINGS;
+use ringlab_sim::internal::world::cluster::WorldOptions;
+use ringlab_sim::internal::world::disk::{DiskFaults, DiskOptions, MILLION};
+use ringlab_sim::internal::world::network::{LinkSelector, NetworkFault, NetworkOptions};
+use ringlab_sim::internal::world::settings::BASE_SETTINGS;
 
 use super::Bug;
 

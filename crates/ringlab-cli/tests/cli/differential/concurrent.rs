@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::thread;
 
 use fastrand::Rng;
-use ringlab_sim::lab::protocol::{Operation, OperationKind};
+use ringlab_sim::internal::lab::protocol::{Operation, OperationKind};
 
 use super::targets::{Answer, RealServer, Simulation, operation};
 use crate::crash::linearizability::history::{Action, Expected, History, Outcome, Record};

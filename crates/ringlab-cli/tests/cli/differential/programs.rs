@@ -6,7 +6,7 @@ use fastrand::Rng;
 use ringlab_core::internal::api::{Increment, KEY_BYTES_MAX, TTL_SECONDS};
 use ringlab_core::internal::envelope::{DEFAULT_TYPE, MAGIC};
 use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
-use ringlab_sim::lab::protocol::{Operation, OperationKind};
+use ringlab_sim::internal::lab::protocol::{Operation, OperationKind};
 
 use super::targets::{LIFETIME_UNIT_SECONDS, operation};
 

@@ -10,8 +10,8 @@ use ringlab_core::internal::envelope::DEFAULT_TYPE;
 use ringlab_core::ring::hash::{Token, token};
 use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
 use ringlab_core::store::model::settings::Setting;
-use ringlab_sim::lab::protocol::{Operation, OperationKind, OperationResult, TIME_MAX};
-use ringlab_sim::lab::test_run::{TestOptions, TestRun};
+use ringlab_sim::internal::lab::protocol::{Operation, OperationKind, OperationResult, TIME_MAX};
+use ringlab_sim::internal::lab::test_run::{TestOptions, TestRun};
 use serde::Deserialize;
 use serde_json::json;
 

@@ -38,7 +38,7 @@ impl Session {
     /// Exports the causal context of `key` for another session of the same cluster. O(actors).
     ///
     /// ```
-    /// use ringlab_sim::world::session::Session;
+    /// use ringlab_sim::internal::world::session::Session;
     /// use ringlab_core::store::model::pair::Key;
     /// use ringlab_core::store::model::version::ClusterId;
     /// use ringlab_core::internal::model::ContextError;

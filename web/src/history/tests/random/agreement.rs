@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use ringlab_sim::engine::protocol::{Request, User};
+use ringlab_sim::internal::engine::protocol::{Request, User};
 
 use super::requests::columns;
 use super::*;

@@ -1,6 +1,6 @@
 //! Checks that each step of a request is drawn on a state that agrees with its sentence and with the disks.
 
-use ringlab_sim::engine::protocol::{Answer, Request, User};
+use ringlab_sim::internal::engine::protocol::{Answer, Request, User};
 
 use super::*;
 use crate::request::story::{HASH_STEP, Stop};

@@ -5,7 +5,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::{Weight, Zone};
-use ringlab_sim::engine::protocol::Health;
+use ringlab_sim::internal::engine::protocol::Health;
 
 use super::*;
 

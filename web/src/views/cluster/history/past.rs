@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use ringlab_core::internal::sorted;
-use ringlab_sim::engine::protocol::Member;
-use ringlab_sim::lab::protocol::PastChange;
+use ringlab_sim::internal::engine::protocol::Member;
+use ringlab_sim::internal::lab::protocol::PastChange;
 use yew::prelude::*;
 
 use super::pending;

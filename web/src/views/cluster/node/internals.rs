@@ -1,8 +1,8 @@
 //! What a node holds and believes: its view of its peers, hints, Merkle trees, log and SSTables.
 
 use ringlab_core::internal::sorted;
-use ringlab_sim::engine::protocol::{Health, NodeTable};
-use ringlab_sim::lab::protocol::{LogLine, NodeDetails, StorageDetails};
+use ringlab_sim::internal::engine::protocol::{Health, NodeTable};
+use ringlab_sim::internal::lab::protocol::{LogLine, NodeDetails, StorageDetails};
 use yew::prelude::*;
 
 use crate::engine::nodes::{name_of, row_of};

@@ -3,7 +3,7 @@
 use std::str::FromStr;
 
 use ringlab_core::ring::RingError;
-use ringlab_sim::engine::protocol::{Command, CommandError, NewNode, Subject};
+use ringlab_sim::internal::engine::protocol::{Command, CommandError, NewNode, Subject};
 use web_sys::{HtmlInputElement, InputEvent, SubmitEvent};
 use yew::{
     AttrValue, Callback, Html, Properties, component, html, use_effect_with, use_node_ref,

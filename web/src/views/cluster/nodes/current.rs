@@ -2,8 +2,10 @@
 //! progress, under the key set's own request counts.
 
 use ringlab_core::keyspace::Imbalance;
-use ringlab_sim::engine::protocol::{NAMED_KEYS_MAX, NodeRow, NodeTable, Phase, UndoAction};
-use ringlab_sim::lab::protocol::Skew;
+use ringlab_sim::internal::engine::protocol::{
+    NAMED_KEYS_MAX, NodeRow, NodeTable, Phase, UndoAction,
+};
+use ringlab_sim::internal::lab::protocol::Skew;
 
 use super::model::fair_held;
 use crate::engine::state::EngineState;

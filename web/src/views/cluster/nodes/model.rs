@@ -4,7 +4,9 @@ use std::cmp::Ordering;
 
 use ringlab_core::internal::sorted;
 use ringlab_core::keyspace::Load;
-use ringlab_sim::engine::protocol::{Condition, NodeRow, NodeState, NodeTable, fair_shares};
+use ringlab_sim::internal::engine::protocol::{
+    Condition, NodeRow, NodeState, NodeTable, fair_shares,
+};
 
 pub use crate::ui::tags::tag;
 

@@ -2,7 +2,7 @@
 //! counts, or else the balance.
 
 use ringlab_core::keyspace::Imbalance;
-use ringlab_sim::engine::protocol::{ChangeReport, NodeTable};
+use ringlab_sim::internal::engine::protocol::{ChangeReport, NodeTable};
 use yew::prelude::*;
 
 use super::current::is_measured;

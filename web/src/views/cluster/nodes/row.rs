@@ -1,7 +1,7 @@
 //! One row of the node table.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Command, NodeRow, NodeState};
+use ringlab_sim::internal::engine::protocol::{Command, NodeRow, NodeState};
 use yew::prelude::*;
 
 use super::current::{Copies, keys_now};

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use ringlab_core::internal::sorted;
-use ringlab_sim::engine::protocol::{NodeState, NodeTable};
+use ringlab_sim::internal::engine::protocol::{NodeState, NodeTable};
 use web_sys::Element;
 use yew::prelude::*;
 

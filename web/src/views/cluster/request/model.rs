@@ -1,6 +1,8 @@
 //! View model of a request trace: whether it is outdated, and where its value came from.
 
-use ringlab_sim::engine::protocol::{Answer, ChangeReport, ClusterSpec, Request, StepKind, Trace};
+use ringlab_sim::internal::engine::protocol::{
+    Answer, ChangeReport, ClusterSpec, Request, StepKind, Trace,
+};
 
 #[cfg(test)]
 mod tests;

@@ -1,7 +1,7 @@
 //! Shows the siblings returned by a read, and resolves them by writing one of them or a merged
 //! value.
 
-use ringlab_sim::engine::protocol::{Answer, Command, Request, Subject, Trace, User};
+use ringlab_sim::internal::engine::protocol::{Answer, Command, Request, Subject, Trace, User};
 use web_sys::{InputEvent, MouseEvent, SubmitEvent};
 use yew::{
     AttrValue, Callback, Html, Properties, component, hook, html, use_effect_with, use_node_ref,

@@ -1,7 +1,9 @@
 //! User-facing text of the request panel.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Answer, Fallback, NotTried, Request, StepKind, User};
+use ringlab_sim::internal::engine::protocol::{
+    Answer, Fallback, NotTried, Request, StepKind, User,
+};
 
 use crate::format::text::{plural, user_name};
 

@@ -1,8 +1,8 @@
 //! Shows the response to the latest request and how it came about.
 
 use ringlab_core::time::Instant;
-use ringlab_sim::engine::protocol::{Answer, Trace};
-use ringlab_sim::lab::protocol::Control;
+use ringlab_sim::internal::engine::protocol::{Answer, Trace};
+use ringlab_sim::internal::lab::protocol::Control;
 use yew::prelude::*;
 
 use super::model::{is_current, is_preloaded};

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::lab::protocol::{Party, WrongRead, WrongReadCause};
+use ringlab_sim::internal::lab::protocol::{Party, WrongRead, WrongReadCause};
 use yew::prelude::*;
 
 use crate::engine::nodes::name_of;

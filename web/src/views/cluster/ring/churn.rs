@@ -2,8 +2,8 @@
 
 use gloo::timers::callback::Timeout;
 use ringlab_core::ring::hash::token;
-use ringlab_sim::engine::protocol::{ClusterSpec, Command, NewNode};
-use ringlab_sim::spec::NODES_MAX;
+use ringlab_sim::internal::engine::protocol::{ClusterSpec, Command, NewNode};
+use ringlab_sim::internal::spec::NODES_MAX;
 use yew::prelude::*;
 
 use crate::hooks::{use_dispatch, use_engine};

@@ -1,11 +1,11 @@
 //! The controls beside the ring: adding and removing a node, and the numbers of virtual nodes and copies.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{
+use ringlab_sim::internal::engine::protocol::{
     ClusterSpec, Command, NewNode, NodeRow, NodeTable, Setting, Subject, WAITING_MAX,
 };
-use ringlab_sim::lab::protocol::Control;
-use ringlab_sim::spec::VIRTUAL_NODES_MAX;
+use ringlab_sim::internal::lab::protocol::Control;
+use ringlab_sim::internal::spec::VIRTUAL_NODES_MAX;
 use yew::prelude::*;
 
 use super::churn::Churn;

@@ -2,8 +2,8 @@
 
 use ringlab_core::ring::hash::{self, Token};
 use ringlab_core::ring::{NodeId, TokenRange};
-use ringlab_sim::engine::protocol::{Inspection, KeyLoad};
-use ringlab_sim::lab::protocol::KeySample;
+use ringlab_sim::internal::engine::protocol::{Inspection, KeyLoad};
+use ringlab_sim::internal::lab::protocol::KeySample;
 use yew::prelude::*;
 
 use super::panel::Props;

@@ -4,8 +4,8 @@ use std::rc::Rc;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::time::Instant;
-use ringlab_sim::engine::protocol::{ChangeReport, Inspection, UndoAction};
-use ringlab_sim::lab::protocol::{KeySample, KeyState, KeyWindow, Ownership, SampledKey};
+use ringlab_sim::internal::engine::protocol::{ChangeReport, Inspection, UndoAction};
+use ringlab_sim::internal::lab::protocol::{KeySample, KeyState, KeyWindow, Ownership, SampledKey};
 
 use crate::engine::state::{EngineState, Section};
 use crate::history::Change;

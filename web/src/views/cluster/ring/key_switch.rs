@@ -1,6 +1,6 @@
 //! The switch beside the ring between the two built-in sets of keys.
 
-use ringlab_sim::engine::protocol::KeySource;
+use ringlab_sim::internal::engine::protocol::KeySource;
 use yew::prelude::*;
 
 use crate::hooks::{use_dispatch, use_engine, use_shared};

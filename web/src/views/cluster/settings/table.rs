@@ -1,8 +1,8 @@
 //! The table of store settings, which can be edited while the cluster runs.
 
 use ringlab_core::store::model::settings::Setting;
-use ringlab_sim::engine::protocol::{Subject, Unit};
-use ringlab_sim::lab::protocol::{Action, SettingState};
+use ringlab_sim::internal::engine::protocol::{Subject, Unit};
+use ringlab_sim::internal::lab::protocol::{Action, SettingState};
 use web_sys::{Event, HtmlSelectElement};
 use yew::{
     AttrValue, Callback, Html, Properties, TargetCast, component, html, use_effect_with,

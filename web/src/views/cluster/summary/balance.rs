@@ -1,7 +1,7 @@
 //! Describes how evenly keys and requests are spread, and why.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Hottest, NAMED_KEYS_MAX, NodeRow, NodeTable};
+use ringlab_sim::internal::engine::protocol::{Hottest, NAMED_KEYS_MAX, NodeRow, NodeTable};
 
 use crate::engine::nodes::{Names, present};
 use crate::format::numbers::{percent, percent_of, ratio};

@@ -1,6 +1,6 @@
 //! Describes a membership change and its cost.
 
-use ringlab_sim::engine::protocol::{Cause, ChangeReport, Setting, UndoAction};
+use ringlab_sim::internal::engine::protocol::{Cause, ChangeReport, Setting, UndoAction};
 
 use crate::engine::state::EngineState;
 use crate::format::numbers::{bytes, count, percent, percent_of};

@@ -1,7 +1,7 @@
 //! Describes the faults and what they cost.
 
-use ringlab_sim::engine::protocol::Condition;
-use ringlab_sim::lab::protocol::{ClusterHealth, Impairments};
+use ringlab_sim::internal::engine::protocol::Condition;
+use ringlab_sim::internal::lab::protocol::{ClusterHealth, Impairments};
 
 use crate::engine::nodes::Names;
 use crate::format::numbers::{count, percent_of};

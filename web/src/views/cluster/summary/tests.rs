@@ -7,11 +7,11 @@ use ringlab_core::keyspace::{Imbalance, Load};
 use ringlab_core::ring::hash::Token;
 use ringlab_core::ring::{NodeId, Weight, Zone};
 use ringlab_core::time::Instant;
-use ringlab_sim::engine::protocol::{
+use ringlab_sim::internal::engine::protocol::{
     ChangeReport, Condition, Health, Hottest, KeyLoad, NodeRow, NodeState, NodeTable,
     PossibleDataLoss, Setting, UndoAction,
 };
-use ringlab_sim::lab::protocol::{ClusterHealth, Impairments};
+use ringlab_sim::internal::lab::protocol::{ClusterHealth, Impairments};
 
 use super::*;
 use crate::history::actions;

@@ -1,7 +1,7 @@
 //! Describes a test's operations in words.
 
 use ringlab_core::time::Instant;
-use ringlab_sim::lab::protocol::{
+use ringlab_sim::internal::lab::protocol::{
     Disconnect, LostUpdate, OperationKind, OperationSummary, WriteCondition,
 };
 

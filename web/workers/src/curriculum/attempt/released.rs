@@ -1,7 +1,7 @@
 //! The rules of 0.3.0's challenges, by which the solutions that users hold are still judged.
 
-use ringlab_sim::engine::protocol::{Command, Fault, Setting};
-use ringlab_sim::lab::protocol::Action;
+use ringlab_sim::internal::engine::protocol::{Command, Fault, Setting};
+use ringlab_sim::internal::lab::protocol::Action;
 
 use crate::curriculum::address::Chapter;
 

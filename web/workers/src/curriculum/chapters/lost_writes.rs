@@ -1,8 +1,8 @@
 //! The runs with which the steps of chapter 4 start, and its challenge.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Fault, Request, User};
-use ringlab_sim::lab::protocol::{Action, Fate};
+use ringlab_sim::internal::engine::protocol::{Fault, Request, User};
+use ringlab_sim::internal::lab::protocol::{Action, Fate};
 
 use super::{CITY, is_stored, missed_by, porto, replicas};
 use crate::curriculum::attempt::{Attempt, Brief};

@@ -1,8 +1,8 @@
 //! The runs with which the steps of chapter 3 start, and its challenge.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Fault, Setting};
-use ringlab_sim::lab::protocol::UserRequest;
+use ringlab_sim::internal::engine::protocol::{Fault, Setting};
+use ringlab_sim::internal::lab::protocol::UserRequest;
 
 use super::{missed_by, porto, replicas, values};
 use crate::curriculum::attempt::{Attempt, Brief};

@@ -1,8 +1,8 @@
 //! The runs with which the steps of chapter 6 start, and its challenge.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Command, Fault, Setting};
-use ringlab_sim::lab::protocol::{Action, Skew, Workload};
+use ringlab_sim::internal::engine::protocol::{Command, Fault, Setting};
+use ringlab_sim::internal::lab::protocol::{Action, Skew, Workload};
 
 use super::{DETECTION_MS, is_stored, lisbon, missed_by, porto, replicas};
 use crate::curriculum::attempt::{Attempt, Brief};

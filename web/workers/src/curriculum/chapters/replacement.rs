@@ -1,8 +1,8 @@
 //! The runs with which the steps of chapter 8 start, and its challenge.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Command, Fault};
-use ringlab_sim::lab::protocol::{Action, Workload};
+use ringlab_sim::internal::engine::protocol::{Command, Fault};
+use ringlab_sim::internal::lab::protocol::{Action, Workload};
 
 use super::{DETECTION_MS, WRITES_MIN};
 use crate::curriculum::attempt::{Attempt, Brief};

@@ -1,6 +1,6 @@
 //! The runs with which the steps of chapter 1 start, and its challenge.
 
-use ringlab_sim::engine::protocol::{Command, KeySource, NewNode, User};
+use ringlab_sim::internal::engine::protocol::{Command, KeySource, NewNode, User};
 
 use super::lisbon;
 use crate::curriculum::attempt::{Attempt, Brief};

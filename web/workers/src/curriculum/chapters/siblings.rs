@@ -1,7 +1,7 @@
 //! The runs with which the steps of chapter 5 start, and its challenge.
 
-use ringlab_sim::engine::protocol::{Command, Request, User};
-use ringlab_sim::lab::protocol::UserRequest;
+use ringlab_sim::internal::engine::protocol::{Command, Request, User};
+use ringlab_sim::internal::lab::protocol::UserRequest;
 
 use super::{is_stored, values};
 use crate::curriculum::attempt::{Attempt, Brief};

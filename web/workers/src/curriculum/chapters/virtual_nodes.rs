@@ -1,8 +1,8 @@
 //! The runs with which the steps of chapter 2 start, and its challenge.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::Command;
-use ringlab_sim::lab::protocol::{Skew, Workload};
+use ringlab_sim::internal::engine::protocol::Command;
+use ringlab_sim::internal::lab::protocol::{Skew, Workload};
 
 use crate::curriculum::attempt::{Attempt, Brief};
 use crate::curriculum::judge::{Run, Task, solved_if};

@@ -1,6 +1,6 @@
 //! The runs with which the steps of chapter 7 start, and its challenge.
 
-use ringlab_sim::engine::protocol::Setting;
+use ringlab_sim::internal::engine::protocol::Setting;
 
 use super::WRITES_MIN;
 use crate::curriculum::attempt::{Attempt, Brief};

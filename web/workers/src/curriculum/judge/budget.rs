@@ -1,8 +1,8 @@
 //! Counts what a run's actions cost. An action on several nodes costs what it would one at a time.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Command, Fault};
-use ringlab_sim::lab::protocol::{Action, Fate, TimedAction};
+use ringlab_sim::internal::engine::protocol::{Command, Fault};
+use ringlab_sim::internal::lab::protocol::{Action, Fate, TimedAction};
 
 use crate::curriculum::address::Chapter;
 use crate::curriculum::attempt::{Attempt, released};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use ringlab_sim::engine::protocol::{ClusterSpec, Command, Fault, Setting};
-use ringlab_sim::lab::protocol::{Action, Link, RunSummary, Skew, TimedAction, Workload};
+use ringlab_sim::internal::engine::protocol::{ClusterSpec, Command, Fault, Setting};
+use ringlab_sim::internal::lab::protocol::{Action, Link, RunSummary, Skew, TimedAction, Workload};
 
 use super::{Run, Standing, solved_if};
 use crate::curriculum::address::Chapter;

@@ -3,9 +3,11 @@
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Command, Fault, KeySource, NewNode, Request, Setting, User};
-use ringlab_sim::lab::protocol::{Action, Fate, HeldMessage, Party, Watch};
-use ringlab_sim::lab::protocol::{Link, TimedAction};
+use ringlab_sim::internal::engine::protocol::{
+    Command, Fault, KeySource, NewNode, Request, Setting, User,
+};
+use ringlab_sim::internal::lab::protocol::{Action, Fate, HeldMessage, Party, Watch};
+use ringlab_sim::internal::lab::protocol::{Link, TimedAction};
 
 use super::*;
 use crate::curriculum::address::Chapter;

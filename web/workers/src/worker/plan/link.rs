@@ -6,9 +6,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
-use ringlab_sim::engine::protocol::ClusterSpec;
-use ringlab_sim::lab::protocol::LinkError;
-use ringlab_sim::spec::FRAGMENT_BYTES_MAX;
+use ringlab_sim::internal::engine::protocol::ClusterSpec;
+use ringlab_sim::internal::lab::protocol::LinkError;
+use ringlab_sim::internal::spec::FRAGMENT_BYTES_MAX;
 
 use super::topology::save;
 use crate::wire::link::SharedPlan;

@@ -7,8 +7,8 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
 use ringlab_plan::placement::topology::{LayoutKind, Topology};
 use ringlab_plan::plan::{KeyTrace, NodeLoad};
-use ringlab_sim::lab::protocol::{KeySample, SampledKey};
-use ringlab_sim::lab::sampling::{SAMPLE_KEYS, select};
+use ringlab_sim::internal::lab::protocol::{KeySample, SampledKey};
+use ringlab_sim::internal::lab::sampling::{SAMPLE_KEYS, select};
 
 use crate::format::numbers::ratio;
 use crate::spans::{Span, changed_spans, position};

@@ -8,8 +8,8 @@ use ringlab_plan::placement::Topology;
 use ringlab_plan::plan::{
     self, Analysis, Change, Migration, MoveFormat, NodeLoad, Options, Plan, PlanError, Step,
 };
-use ringlab_sim::engine::protocol::ClusterSpec;
-use ringlab_sim::lab::sampling::stride;
+use ringlab_sim::internal::engine::protocol::ClusterSpec;
+use ringlab_sim::internal::lab::sampling::stride;
 
 use super::picture::{self, Sampler};
 use super::{Planner, Stop, outline, topology};

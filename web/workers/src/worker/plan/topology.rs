@@ -7,7 +7,7 @@ use ringlab_core::store::model::settings::Setting;
 use ringlab_plan::placement::PlacementError;
 use ringlab_plan::placement::topology::{Edit, Node, ParseOptions, Source, Topology};
 use ringlab_plan::plan::{Change, PlanError};
-use ringlab_sim::engine::protocol::ClusterSpec;
+use ringlab_sim::internal::engine::protocol::ClusterSpec;
 
 use crate::wire::plan::{Choices, Config, Staged, WHOLE_CLUSTER};
 

@@ -5,9 +5,9 @@ use ringlab_core::ring::NodeId;
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab_core::ring::{Weight, Zone};
-use ringlab_sim::engine::protocol::Health;
+use ringlab_sim::internal::engine::protocol::Health;
 
-use ringlab_sim::engine::protocol::Condition;
+use ringlab_sim::internal::engine::protocol::Condition;
 
 use super::*;
 

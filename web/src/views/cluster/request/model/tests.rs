@@ -6,9 +6,9 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::time::Instant;
-use ringlab_sim::engine::protocol::{Request, Setting, Step, UndoAction};
+use ringlab_sim::internal::engine::protocol::{Request, Setting, Step, UndoAction};
 
-use ringlab_sim::engine::protocol::User;
+use ringlab_sim::internal::engine::protocol::User;
 
 use super::*;
 use crate::views::cluster::summary::tests::report;

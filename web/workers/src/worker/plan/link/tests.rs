@@ -103,7 +103,7 @@ fn the_first_format_still_opens() {
     ));
     assert_eq!(tab, Question::Failures);
     assert_eq!(
-        ringlab_sim::lab::protocol::Link::from_fragment(run)
+        ringlab_sim::internal::lab::protocol::Link::from_fragment(run)
             .unwrap()
             .view,
         "plan"
