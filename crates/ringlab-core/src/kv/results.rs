@@ -135,6 +135,14 @@ impl From<Reply> for Written {
 impl From<Listing> for Page {
     fn from(listing: Listing) -> Self {
         let (entries, cursor) = listing.finish();
+        Self::new(entries, cursor)
+    }
+}
+
+impl Page {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn new(entries: Vec<api::Entry>, cursor: Option<String>) -> Self {
         let entry = |entry: api::Entry| Entry {
             key: entry.key.into(),
             versions: Versions::new(entry.objects, entry.context, entry.etag),

@@ -16,8 +16,9 @@ pub struct Increment {
     key: Vec<u8>,
     by: i64,
     /// The lifetime of a new counter.
-    ttl: Option<Duration>,
-    quorum: Quorum,
+    pub ttl: Option<Duration>,
+    /// The quorums of its reads and writes.
+    pub quorum: Quorum,
 }
 
 /// The result of an increment.

@@ -14,8 +14,10 @@ use super::{ApiResult, Code, Object, Precondition, Quorum, Versions, Write, chec
 #[derive(Clone, Debug)]
 pub struct Touch {
     key: Vec<u8>,
-    ttl: Duration,
-    quorum: Quorum,
+    /// The value's new lifetime.
+    pub ttl: Duration,
+    /// The quorums of its reads and writes.
+    pub quorum: Quorum,
 }
 
 impl Touch {
