@@ -23,7 +23,7 @@ test(
     await cluster.tab('Settings');
     await cluster.choose('strictness', 'strict');
     await cluster.request('Get', 'semver');
-    await expect(cluster.answer).toHaveText(/Failed: 1 of 2 replicas|Refused: too few/);
+    await expect(cluster.answer).toHaveText(/Failed: needed 2 answers, got 1|Refused: too few/);
   },
 );
 

@@ -12,6 +12,8 @@ pub(crate) struct Context {
     pub pending: Option<Pending>,
     /// Whether the coordinator still sends requests to a node that cannot answer.
     pub has_undetected_fault: bool,
+    /// Whether every replica is known to hold its keys.
+    pub has_all_copies: bool,
     /// Whether to leave out the bars whose figures are in the headline.
     pub is_brief: bool,
 }
@@ -20,6 +22,11 @@ pub(super) fn summarize(change: Change<'_>, context: &Context) -> Summary {
     let mut summary = change.summary(change.progress(context.pending));
     if context.has_undetected_fault
         && let Some(sentence) = summary.until_detected.take()
+    {
+        summary.sentence = sentence;
+    }
+    if context.has_all_copies
+        && let Some(sentence) = summary.once_caught_up.take()
     {
         summary.sentence = sentence;
     }

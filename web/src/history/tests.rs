@@ -76,7 +76,7 @@ fn each_kind_of_action_has_its_own_words() {
     says(
         page,
         Fault::Restart(NODE),
-        &["readable again", "none had to move"],
+        &["readable again", "none changes its owner"],
     );
     says(page, add(), &["keys moved", "Adding node5"]);
     says(
@@ -305,10 +305,16 @@ fn the_result_follows_a_join_that_a_restart_lets_go_on() {
     page.send(Fault::Crash(NODE), 0);
     says(page, add(), &["guava, lychee will move", "is waiting"]);
     page.send(Fault::Restart(NODE), 8_000);
-    assert_eq!(latest(&page.state).unwrap().label(), "Add node5");
+    assert_eq!(
+        latest(page.state.entries(), &page.state).unwrap().label(),
+        "Add node5"
+    );
     page.send(Fault::Crash(NODE), 0);
     page.send(Fault::Restart(NODE), 8_000);
-    assert_eq!(latest(&page.state).unwrap().label(), "Restart node1");
+    assert_eq!(
+        latest(page.state.entries(), &page.state).unwrap().label(),
+        "Restart node1"
+    );
 }
 
 #[test]

@@ -28,6 +28,8 @@ pub(super) struct Summary {
     pub sentence: String,
     /// What takes the place of `sentence` until the coordinator has detected a failure.
     pub until_detected: Option<String>,
+    /// What takes its place once the nodes that returned have the keys that they missed.
+    pub once_caught_up: Option<String>,
     /// The figure and the word of the history's entry.
     pub entry: (String, &'static str),
     pub bars: Vec<Bar>,

@@ -10,6 +10,7 @@ use crate::ui::widgets::Tone;
 
 /// The most nodes that a sentence names.
 const NAMED_MAX: usize = 3;
+const KEPT: &str = "a node that returns still has its keys";
 
 impl Change<'_> {
     pub(super) fn lost(self, keys: u64) -> Summary {
@@ -129,6 +130,7 @@ impl Change<'_> {
     pub(super) fn recovery(self, before: Impact, after: Impact) -> Summary {
         let mut members = self.before.members.iter().zip(&self.after.members);
         let was_wiped = members.any(|(old, new)| old.is_wiped && !new.is_wiped);
+        let has_missed_keys = !was_wiped && after == Impact::default() && self.has_missed_keys();
         let effect = match (after.unreadable, after.unwritable, after.under_replicated) {
             (left @ 1.., ..) => format!("{} still unreadable", keys_are(left)),
             (_, left @ 1.., _) => format!("{} still unwritable", keys_are(left)),
@@ -142,7 +144,9 @@ impl Change<'_> {
             _ if was_wiped => {
                 "a wiped node gets back only what other nodes have a copy of".to_owned()
             }
-            _ => "a node that returns still has its keys, so none had to move".to_owned(),
+            _ if has_missed_keys => format!("{KEPT}, and needs only those that were put meanwhile"),
+            _ if self.has_copies() => format!("{KEPT}, and needs only the writes that it missed"),
+            _ => format!("{KEPT}, so none changes its owner"),
         };
         let gains = [
             (
@@ -166,9 +170,21 @@ impl Change<'_> {
             .unwrap_or((0, "restored"));
         Summary {
             sentence: format!("{}: {effect}.", self.label()),
+            once_caught_up: has_missed_keys.then(|| {
+                let label = self.label();
+                format!("{label}: {KEPT}. It has caught up on those that were put meanwhile.")
+            }),
             bars: self.impact_bars(after),
             ..self.counting(keys, KEYS, what, "restored")
         }
+    }
+
+    /// Returns whether a node that has returned is a replica of more keys than at the fault before.
+    fn has_missed_keys(self) -> bool {
+        let [old, new] =
+            [self.before, self.after].map(|it| it.members.iter().zip(&it.held.ring.after));
+        old.zip(new)
+            .any(|((old, had), (new, has))| old.is_unreachable && !new.is_unreachable && has > had)
     }
 
     /// Names the nodes that sent copies in a refill.

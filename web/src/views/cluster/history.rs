@@ -3,7 +3,9 @@
 
 mod past;
 
-use ringlab_sim::internal::engine::protocol::{Condition, Health};
+use std::sync::Arc;
+
+use ringlab_sim::internal::engine::protocol::{Condition, Health, HistoryEntry, Impact};
 use yew::prelude::*;
 
 pub(super) use self::past::use_past_change;
@@ -11,7 +13,7 @@ use super::headline::{activity, needs_attention};
 use super::inside::use_mechanism;
 use super::nodes::current::has_switched;
 use super::{PanelProps, Part};
-use crate::engine::nodes::present;
+use crate::engine::nodes::{present, row_of};
 use crate::engine::state::EngineState;
 use crate::history::{Change, Entries, History, Pending, Progress, TITLE, result};
 use crate::hooks::{action, use_dispatch, use_engine};
@@ -35,7 +37,7 @@ pub(crate) fn pending(state: &EngineState) -> Option<Pending> {
 }
 
 /// Returns whether some node cannot answer the coordinator, but has not been marked as down yet.
-pub(crate) fn has_undetected_fault(state: &EngineState) -> bool {
+fn has_undetected_fault(state: &EngineState) -> bool {
     let mut rows = state.nodes.get().into_iter().flat_map(present);
     rows.any(|row| {
         // A node that is refilling declines at once, and the coordinator asks another.
@@ -44,10 +46,59 @@ pub(crate) fn has_undetected_fault(state: &EngineState) -> bool {
     })
 }
 
-/// Returns the last entry, unless that is a recovery which let a waiting change go on. The picture then
-/// shows that change, and so must the result.
-pub(crate) fn latest(state: &EngineState) -> Option<Change<'_>> {
-    let last = Change::last(state.entries())?;
+/// Returns whether the disks hold every copy of every key.
+fn has_all_copies(state: &EngineState) -> bool {
+    state.nodes.get().is_some_and(|table| {
+        let held: u64 = present(table).map(|row| row.held.keys).sum();
+        held >= table.total.keys * u64::from(table.effective.0)
+    })
+}
+
+/// Returns the history, in which a fault also counts the keys that were put or deleted while it lasted.
+/// The last one thus has the figures of the headline.
+pub(crate) fn recounted(state: &EngineState) -> Vec<Arc<HistoryEntry>> {
+    let mut entries = state.entries().to_vec();
+    for (entry, next) in entries.iter_mut().zip(state.entries().iter().skip(1)) {
+        if next.is_fault() && entry.is_fault() && entry.impact[1] != next.impact[0] {
+            recount(Arc::make_mut(entry), next.impact[0]);
+        }
+    }
+    if let Some(table) = state.nodes.get()
+        && let Some(last) = entries.last_mut().filter(|it| it.is_fault())
+    {
+        let last = Arc::make_mut(last);
+        recount(last, state.frame.health.impact);
+        if last.total() != table.total.keys {
+            let rows = last.members.iter().map(|it| row_of(table, it.id));
+            last.ring.after = rows
+                .map(|row| row.map_or(0, |it| it.primary.keys))
+                .collect();
+        }
+    }
+    entries
+}
+
+/// Sets the keys that are affected after a fault. What a recovery has restored stays the same.
+fn recount(entry: &mut HistoryEntry, now: Impact) {
+    let [before, after] = &mut entry.impact;
+    let shift = |keys: &mut u64, old: u64, new: u64| *keys = (*keys + new).saturating_sub(old);
+    shift(&mut before.unreadable, after.unreadable, now.unreadable);
+    shift(&mut before.unwritable, after.unwritable, now.unwritable);
+    shift(
+        &mut before.under_replicated,
+        after.under_replicated,
+        now.under_replicated,
+    );
+    *after = now;
+}
+
+/// Returns the last of `entries`, unless that is a recovery which let a waiting change go on. The picture
+/// then shows that change, and so must the result.
+pub(crate) fn latest<'a>(
+    entries: &'a [Arc<HistoryEntry>],
+    state: &EngineState,
+) -> Option<Change<'a>> {
+    let last = Change::last(entries)?;
     let resumed = || {
         let mut markers = state.series.get()?.markers.iter();
         let recovery = markers.rfind(|it| it.at <= state.now && it.label == last.label())?;
@@ -56,10 +107,20 @@ pub(crate) fn latest(state: &EngineState) -> Option<Change<'_>> {
             .get()?
             .ended
             .is_none_or(|ended| ended > recovery.at);
-        Change::last_of_layout(state.entries())
+        Change::last_of_layout(entries)
             .filter(|_| was_unfinished && state.frame.blockers.is_empty())
     };
     last.is_recovery().then(resumed).flatten().or(Some(last))
+}
+
+/// Returns what the result of the latest action depends on besides its entry.
+pub(crate) fn context(state: &EngineState) -> result::Context {
+    result::Context {
+        pending: pending(state),
+        has_undetected_fault: has_undetected_fault(state),
+        has_all_copies: has_all_copies(state),
+        is_brief: false,
+    }
 }
 
 #[component]
@@ -69,14 +130,17 @@ pub(super) fn ClusterResult(panel: &PanelProps) -> Html {
         view,
         screen,
     } = panel;
-    let (engine, entries) = (use_engine(), state.entries());
-    let shown = Change::find(entries, view.past_change).or_else(|| latest(state));
+    let (engine, entries) = (use_engine(), recounted(state));
+    let shown = Change::find(&entries, view.past_change).or_else(|| latest(&entries, state));
     let has_notice = !screen.has(Part::Vitals) && needs_attention(state);
-    let context = result::Context {
-        pending: pending(state),
-        has_undetected_fault: view.past_change.is_none() && has_undetected_fault(state),
-        is_brief: screen.has(Part::Inspector),
+    let mut context = match view.past_change {
+        Some(_) => result::Context {
+            pending: pending(state),
+            ..result::Context::default()
+        },
+        None => context(state),
     };
+    context.is_brief = screen.has(Part::Inspector);
     result::draw(
         shown,
         &context,
@@ -100,9 +164,10 @@ pub(super) fn ClusterHistory(panel: &PanelProps) -> Html {
         offered.extend(state.frame.followed.as_ref().map(|_| Mechanism::Versions));
     }
     let (menu, mechanism) = use_mechanism(panel, &offered, TITLE);
-    let entries = Entries(use_memo(state.layouts.clone(), |_| {
-        state.entries().to_vec()
-    }));
+    let entries = Entries(use_memo(
+        (state.layouts.clone(), state.frame.health.impact),
+        |_| recounted(state),
+    ));
     let on_select = use_callback(dispatch.clone(), |id, dispatch| {
         dispatch.dispatch(Action::ShowChange(id))
     });

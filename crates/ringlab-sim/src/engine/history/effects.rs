@@ -1,5 +1,6 @@
 //! Measures what an event does besides moving primaries.
 
+use ringlab_core::internal::node::Health;
 use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::ring::{NodeId, Ring};
 use ringlab_core::store::storage::RangeSet;
@@ -33,12 +34,18 @@ impl Before {
 }
 
 pub(super) fn impact(engine: &Engine) -> Impact {
-    let health = engine.health();
-    let keys = |set: &RangeSet| set.ranges().map(|range| engine.load_in(range).keys).sum();
-    Impact {
-        unreadable: keys(&health.unreadable.union(&health.no_replica)),
-        unwritable: keys(&health.unwritable),
-        under_replicated: keys(&health.under_replicated),
+    Impact::of(&engine.health(), engine)
+}
+
+impl Impact {
+    /// Counts the keys in the ranges that `health` finds fault with.
+    pub(crate) fn of(health: &Health, engine: &Engine) -> Self {
+        let keys = |set: &RangeSet| set.ranges().map(|range| engine.load_in(range).keys).sum();
+        Self {
+            unreadable: keys(&health.unreadable.union(&health.no_replica)),
+            unwritable: keys(&health.unwritable),
+            under_replicated: keys(&health.under_replicated),
+        }
     }
 }
 

@@ -12,7 +12,9 @@ use super::{
     LabError, MerkleComparison, Moment, NodeDetails, ReplicaVersions, SampledKey, Sequence, Series,
     TestReport, UserRequest, Workload, WrongRead,
 };
-use crate::engine::protocol::{Condition, HistoryUpdate, KeyLoad, KeySource, Snapshot, UndoAction};
+use crate::engine::protocol::{
+    Condition, HistoryUpdate, Impact, KeyLoad, KeySource, Snapshot, UndoAction,
+};
 
 /// The number of a branch, starting at 1.
 pub type BranchId = u32;
@@ -295,6 +297,10 @@ pub struct ClusterHealth {
     /// The latest background request that failed.
     #[serde(default)]
     pub last_failure: Option<FailedRequest>,
+    /// The affected keys, as the history counts them.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub impact: Impact,
 }
 
 /// The circumstances of a failed background request.

@@ -11,7 +11,7 @@ use ringlab_core::store::storage::RangeSet;
 
 use super::members;
 use crate::engine::Engine;
-use crate::engine::protocol::{Condition, Fault, TransferProgress};
+use crate::engine::protocol::{Condition, Fault, Impact, TransferProgress};
 use crate::lab::protocol::{Action, Blocker, ClusterHealth};
 use crate::lab::run::{Run, describe};
 
@@ -104,9 +104,11 @@ fn count_keys(engine: &Engine, health: &Health) -> ClusterHealth {
     };
     let replicas = health.quorum.replication.n;
     let wanted = engine.layout().placement().sizes.replication.n;
+    let impact = Impact::of(health, engine);
     ClusterHealth {
         keys: keys(&RangeSet::default().complement()),
-        under_replicated: keys(&health.under_replicated),
+        impact,
+        under_replicated: impact.under_replicated,
         below_read_quorum: keys(&health.no_read_quorum),
         below_write_quorum: keys(&health.no_write_quorum),
         without_replica: keys(&health.no_replica),

@@ -7,9 +7,9 @@ use ringlab_sim::internal::engine::protocol::{Request, User};
 
 use super::requests::columns;
 use super::*;
-use crate::history::result::{Context, summarize};
+use crate::history::result::summarize;
 use crate::history::wording::Summary;
-use crate::views::cluster::history::has_undetected_fault;
+use crate::views::cluster::history::{context, recounted};
 use crate::views::cluster::nodes::current::{has_names, has_switched};
 
 /// The keys that requests are for. The first two are among the twelve words.
@@ -49,12 +49,8 @@ fn request(page: &mut Page, request: Request) -> String {
 }
 
 fn result_of(state: &EngineState) -> Summary {
-    let context = Context {
-        pending: pending(state),
-        has_undetected_fault: has_undetected_fault(state),
-        is_brief: false,
-    };
-    summarize(latest(state).expect("an action"), &context)
+    let entries = recounted(state);
+    summarize(latest(&entries, state).expect("an action"), &context(state))
 }
 
 fn holders(page: &Page, key: &str) -> Vec<NodeId> {
@@ -259,4 +255,36 @@ fn a_key_that_is_put_after_a_change_is_not_drawn_as_moved() {
         assert_eq!(holders(page, &key), [NodeId(5)]);
         assert_eq!(moved(page), before, "with {keys} keys");
     }
+}
+
+#[test]
+fn an_outage_counts_the_keys_that_are_put_during_it_and_its_end_says_that_they_arrived() {
+    let page = &mut open_with([3, 2, 2], false);
+    page.send(Command::Set(vec![(Setting::AntiEntropy, 0)]), 100);
+    page.send(Fault::Crash(NODE), 8_000);
+    let at_first = page.state.frame.health.under_replicated;
+    for key in &KEYS[2..] {
+        request(page, put(key));
+        for (_, state) in page.steps() {
+            let short = state.frame.health.under_replicated;
+            assert_eq!(
+                result_of(&state).headline,
+                format!("{short} keys short of copies")
+            );
+        }
+    }
+    let short = page.state.frame.health.under_replicated;
+    assert!(short > at_first);
+    assert_eq!(result_of(&page.state).bars[2].text, "16");
+
+    page.send(Fault::Restart(NODE), 8_000);
+    let result = result_of(&page.state);
+    assert_eq!(result.headline, format!("{short} keys fully copied again"));
+    assert!(result.sentence.contains("needs only those"), "{result:?}");
+    let crash = &recounted(&page.state)[page.state.entries().len() - 2];
+    assert_eq!(crash.impact[1].under_replicated, short);
+
+    page.send(Command::Set(vec![(Setting::AntiEntropy, 1)]), 60_000);
+    let sentence = result_of(&page.state).sentence;
+    assert!(sentence.contains("has caught up"), "{sentence}");
 }

@@ -31,7 +31,10 @@ pub(super) fn step(step: &StepKind, name: impl Fn(NodeId) -> String) -> (&'stati
             from,
             counted,
             needed,
-        } => ("Reply", format!("{}: {counted} of {needed}", name(*from))),
+        } => (
+            "Reply",
+            format!("{}: {counted} of the {needed} needed", name(*from)),
+        ),
         StepKind::Fallbacks(contacted) => ("Fallbacks", fallbacks(contacted, name)),
         StepKind::Repaired(replicas) => {
             let names: Vec<String> = replicas.iter().map(|&replica| name(replica)).collect();
@@ -95,7 +98,8 @@ pub(crate) fn answer(request: &Request, answer: &Answer) -> String {
             values.collect::<Vec<_>>().join(" | ")
         }
         Answer::QuorumUnreachable { needed, answered } => {
-            format!("Failed: {answered} of {needed} replicas answered in time")
+            let needed = plural((*needed).into(), "answer", "answers");
+            format!("Failed: needed {needed}, got {answered}")
         }
         Answer::Refused(NotTried::TooFewReplicasUp) => {
             "Refused: too few replicas are up".to_owned()

@@ -17,3 +17,14 @@ fn a_refusal_for_the_size_of_siblings_names_the_setting() {
         "Refused: the siblings would exceed sibling-bytes-max"
     );
 }
+
+/// The request's steps say "1 of 3 answered", of the replicas that were asked.
+#[test]
+fn a_failure_does_not_call_the_quorum_the_number_of_replicas() {
+    let failed = Answer::QuorumUnreachable {
+        needed: 2,
+        answered: 1,
+    };
+    let get = Request::Get { key: "city".into() };
+    assert_eq!(answer(&get, &failed), "Failed: needed 2 answers, got 1");
+}
