@@ -22,6 +22,9 @@ test('time charts show the workload, rewind, and overlay a branch', { tag: '@lon
   const latency = cluster.role('figure', 'Latency');
   await expect(latency.locator('[data-marker="Crash node-3"]')).toHaveCount(1);
   await expect(latency.locator('[data-series="p99 latency (branch 1)"] .c-dashed')).toHaveCount(1);
+  await expect(latency.locator('.chart-legend')).toHaveText('branch 1');
+  await expect(copies.locator('.chart-legend')).toHaveText('mean of branch 1');
+  await expect(copies.locator('[data-series="Mean (branch 1)"]')).toHaveAttribute('style', /--ink-muted/);
 });
 
 test('a sequence diagram shows the replicas and a lost message', { tag: '@long' }, async ({ cluster }) => {

@@ -100,6 +100,9 @@ pub struct Props {
     /// appear only in the tooltip.
     #[prop_or_default]
     pub readout: Option<Html>,
+    /// What the dashed lines stand for, as an entry of the legend.
+    #[prop_or_default]
+    pub dashed: Option<String>,
     /// Whether to offer SVG and PNG files.
     #[prop_or_default]
     pub export: bool,
@@ -133,6 +136,12 @@ pub fn LineChart(props: &Props) -> Html {
         .filter(|series| props.readout.is_none() && !series.name.is_empty());
     let legend: Vec<_> = named
         .map(|series| series.entry(series.name.clone()))
+        .chain(
+            props
+                .dashed
+                .iter()
+                .map(|text| Entry::new("╍", Colour::Muted, text)),
+        )
         .collect();
     html! {
         <Figure

@@ -178,11 +178,17 @@ pub(crate) fn TimeCharts(props: &Props) -> Html {
         .on_seek
         .reform(|seconds: f64| Instant((seconds * 1e6).round() as u64));
     let chart = |metric: &Metric, mut series: Vec<Series>| {
-        if let Some(other) = props.overlay.get() {
+        let is_keys = metric.title == KEYS.title;
+        let other = props
+            .overlay
+            .get()
+            .map(|it| format!("branch {}", it.branch));
+        if let Some(other) = &other {
             let dashed = |line: Series| Series {
-                name: format!("{} (branch {})", line.name, other.branch),
+                name: format!("{} ({other})", line.name),
+                // Among the nodes' lines, any other colour would be taken for a node's.
+                colour: if is_keys { Colour::Muted } else { line.colour },
                 dashed: true,
-                tag: None,
                 ..line
             };
             series.extend(lines(metric, overlay).into_iter().map(dashed));
@@ -199,12 +205,13 @@ pub(crate) fn TimeCharts(props: &Props) -> Html {
         let y = Axis {
             log,
             // From zero, the nodes' lines would lie on top of each other.
-            min: (metric.title == KEYS.title).then(|| floor_of(&series)),
+            min: is_keys.then(|| floor_of(&series)),
             ..Axis::new("", metric.unit)
         };
         let readout = Some(readout(metric, pointed));
+        let dashed = other.map(|it| format!("{}{it}", if is_keys { "mean of " } else { "" }));
         Some(
-            html! { <LineChart key={metric.title} title={metric.title} {series} x={x.clone()} {y} markers={markers.clone()} {cursor} crosshair={*crosshair} on_read={on_read.clone()} on_pick={on_pick.clone()} height={108.0} {readout} /> },
+            html! { <LineChart key={metric.title} title={metric.title} {series} x={x.clone()} {y} markers={markers.clone()} {cursor} crosshair={*crosshair} on_read={on_read.clone()} on_pick={on_pick.clone()} height={108.0} {readout} {dashed} /> },
         )
     };
     let copies = chart(&KEYS, keys_per_node(samples, &props.names));
