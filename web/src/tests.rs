@@ -13,6 +13,8 @@ use ringlab_sim::internal::lab::protocol::{Control, KeyState, Link, SampledKey, 
 use ringlab_workers::worker::testing::{open, random};
 use yew::{Callback, Reducible};
 
+use crate::curriculum::address::Place;
+use crate::curriculum::chapters;
 use crate::engine::nodes::{name_of, present};
 use crate::engine::state::{EngineState, EngineUpdate, Throttled};
 use crate::format::numbers::count;
@@ -196,6 +198,26 @@ fn a_failed_put_says_which_nodes_keep_its_copy() {
     assert!(outcome.starts_with("The put failed"), "{outcome}");
     assert!(outcome.ends_with("The write stays on node4."), "{outcome}");
     assert!(page.cards().contains(&"Lisbon v1".to_owned()));
+}
+
+#[test]
+fn a_put_beside_a_sibling_spares_it_and_says_why_its_own_previous_one_stays() {
+    let step = Place::parse("siblings/2").expect("a step");
+    let mut page = Page::open(chapters::start(step).expect("a step").0);
+    for (cart, siblings) in [("bread, milk, jam", 2), ("bread, milk, jam, figs", 3)] {
+        page.send(setup::put(User::Ada, "cart", cart), 1_000);
+        let card = &page.cards()[0];
+        assert!(
+            card.contains("bread, tea by Ben") && card.ends_with(&format!("{siblings} siblings")),
+            "{card}"
+        );
+        let text = page
+            .story()
+            .and_then(|mut it| it.steps.pop())
+            .expect("a request")
+            .text;
+        assert_eq!(text.contains("previous put"), siblings == 3, "{text}");
+    }
 }
 
 #[test]

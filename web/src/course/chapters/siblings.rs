@@ -16,7 +16,7 @@ pub(super) const TEXT: Text = Text {
     title: "Siblings",
     summary: "Two users change one key at the same time.",
     recap: &[
-        "A put replaces exactly the versions that its writer had seen.",
+        "A put replaces only versions that its writer had seen.",
         "Concurrent puts are all kept, as siblings, and neither is newer.",
         "The application merges them: it gets them all, and puts one value.",
     ],
@@ -63,7 +63,7 @@ pub(super) const TEXT: Text = Text {
             button: "Let Ada add jam",
             subtasks: |_| vec![act(put(User::Ada, CART, "bread, milk, jam"))],
             finding: |facts| facts.puts(CART).next().and_then(|_| kept(facts)),
-            lesson: "Being later is not enough: a put cannot replace a sibling that its user has never seen.",
+            lesson: "Being later is not enough: a put cannot replace a sibling that its user has never seen. Each further put of Ada’s adds one more until she gets the cart, because a version vector cannot cover her jam without Ben’s earlier tea.",
         },
         Step {
             continues: false,

@@ -1,6 +1,7 @@
 //! Chooses the request that the picture animates, and the state to draw its step on.
 
-use ringlab_sim::internal::lab::protocol::{ActionKind, OperationKind};
+use ringlab_sim::internal::engine::protocol::{Answer, Trace};
+use ringlab_sim::internal::lab::protocol::{ActionKind, Frame, OperationKind};
 
 use super::test::outdated_after;
 use super::{Feature, PanelProps, Part};
@@ -65,6 +66,10 @@ pub(crate) fn current(panel: &PanelProps) -> Option<Story> {
     };
     let order = Order::new(user, &trace.request);
     let mut story = Story::new(&order, frame.sequence.as_ref()?, &name)?;
+    if let Some(reply) = story.reply.filter(|_| keeps_own_write(frame, trace)) {
+        story.steps[reply].text +=
+            " Even the writer’s previous put stays, until a get has shown the unread sibling.";
+    }
     let copies = frame.followed.iter().flat_map(|key| &key.replicas);
     let serving = Vec::from_iter(
         copies
@@ -84,6 +89,15 @@ pub(crate) fn current(panel: &PanelProps) -> Option<Story> {
     story.steps.last_mut()?.text += &news;
     story.is_outdated = true;
     Some(story)
+}
+
+/// Returns whether a write has become the sibling of its own user's previous one, and of another.
+fn keeps_own_write(frame: &Frame, trace: &Trace) -> bool {
+    let stored = Vec::from_iter(frame.sequence.iter().flat_map(|it| &it.versions));
+    let own = frame.writes.iter().filter(|write| {
+        write.user == Some(trace.user) && stored.iter().any(|it| it.dot == write.version.dot)
+    });
+    matches!(trace.answer, Some(Answer::Stored { .. })) && (2..stored.len()).contains(&own.count())
 }
 
 /// Returns the state at the player's step, unless that is the present. A test's request has no other.
