@@ -1,5 +1,6 @@
 //! Takes a list of links, and shows the worker's verdict on each as a table and as a CSV file.
 
+mod roster;
 mod totals;
 
 use std::rc::Rc;
@@ -8,6 +9,7 @@ use ringlab_plan::internal::format::csv_field;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
+use self::totals::{Owner, Total, Totals};
 use crate::curriculum::attempt::Status;
 use crate::format::numbers::ratio;
 use crate::hooks::use_channel;
@@ -112,10 +114,15 @@ pub(super) fn Marking() -> Html {
         }
     });
     let columns = Rc::new(pasted_columns(&sheet.rows));
+    // Whose name a link has depends on the whole class.
+    let totals = use_memo((sheet.id, can_save), |_| {
+        can_save.then(|| Totals::of(&sheet.header, &sheet.rows))
+    });
+    let owner = |index: usize| totals.as_ref().as_ref().and_then(|it| it.owners[index]);
     html! {
         <Card title="Mark homework">
             <p class="muted">
-                { format!("A student types their name into a challenge, which gives them a variant of their own, and hands in what Copy my solutions gives. Paste up to {LINKS_MAX} links here. Each is replayed and judged in this browser.") }
+                { format!("A student types their name into a challenge, which gives them a variant of their own, and hands in what Copy my solutions gives. Paste up to {LINKS_MAX} links here. Each is replayed and judged in this browser. Beside a student’s name or number, a link counts only if it has that too.") }
             </p>
             <textarea ref={&links} class="input pasted" rows="5" spellcheck="false" aria-label="Links to mark"
                 placeholder="Links, or rows from a spreadsheet or a CSV file. The other columns are kept." />
@@ -129,26 +136,37 @@ pub(super) fn Marking() -> Html {
                 }
             </div>
             if let Some(refusal) = &sheet.refusal { <Notice tone={Tone::Bad}>{ refusal }</Notice> }
-            if can_save { { totals_table(&sheet.rows) } }
+            if let Some(totals) = &*totals { { totals_table(totals) } }
             if !sheet.rows.is_empty() {
                 <Table label="Verdicts">
                     <thead><tr>for heading in headings(&sheet.header, &columns) { <th>{ heading }</th> }</tr></thead>
-                    <tbody>{ for sheet.rows.iter().enumerate().map(|(index, mark)| html! { <Row key={index} {mark} columns={&columns} /> }) }</tbody>
+                    <tbody>{ for sheet.rows.iter().enumerate().map(|(index, mark)| html! { <Row key={index} {mark} owner={owner(index)} columns={&columns} /> }) }</tbody>
                 </Table>
             }
         </Card>
     }
 }
 
-fn totals_table(rows: &[Rc<Mark>]) -> Html {
+fn totals_table(totals: &Totals) -> Html {
+    let remarks = |total: &Total| {
+        let shared =
+            (total.shared > 0).then(|| format!(", with {} handed in more than once", total.shared));
+        let foreign = (total.foreign > 0).then(|| {
+            format!(
+                " ({} without the student’s name not counted)",
+                total.foreign
+            )
+        });
+        String::from_iter(shared.into_iter().chain(foreign))
+    };
     html! {
         <Table label="Totals">
             <thead><tr><th>{ "Student" }</th><th>{ "Challenges solved" }</th></tr></thead>
             <tbody>
-                for total in totals::of(rows).0 {
+                for total in &totals.students {
                     <tr>
-                        <td><bdi class="student" translate="no">{ total.student }</bdi></td>
-                        <td>{ total.solved.len() }{ (total.shared > 0).then(|| format!(", with {} handed in more than once", total.shared)) }</td>
+                        <td><bdi class="student" translate="no">{ &total.student.label }</bdi></td>
+                        <td class="mark-total">{ total.solved.len() }{ remarks(total) }</td>
                     </tr>
                 }
             </tbody>
@@ -172,8 +190,13 @@ fn tally(sheet: &Sheet) -> String {
     }
 }
 
-fn verdict(mark: &Mark) -> (String, Tone) {
+fn verdict(mark: &Mark, owner: Option<Owner>) -> (String, Tone) {
+    let is_foreign = owner.is_some_and(|it| !it.is_signed);
     let (word, tone) = match mark.status {
+        Some(Status::Solved) if is_foreign && mark.name.is_empty() => {
+            ("Not counted: no name", Tone::Warn)
+        }
+        Some(Status::Solved) if is_foreign => ("Not counted: another name", Tone::Bad),
         Some(Status::Solved) => ("Solved", Tone::Good),
         Some(Status::Open) => ("Not solved", Tone::Neutral),
         Some(Status::Failed) => ("Failed", Tone::Bad),
@@ -216,12 +239,19 @@ fn actions(mark: &Mark) -> String {
 #[derive(PartialEq, Properties)]
 struct RowProps {
     mark: Rc<Mark>,
+    owner: Option<Owner>,
     columns: Rc<Vec<usize>>,
 }
 
 #[component]
-fn Row(RowProps { mark, columns }: &RowProps) -> Html {
-    let (word, tone) = verdict(mark);
+fn Row(
+    RowProps {
+        mark,
+        owner,
+        columns,
+    }: &RowProps,
+) -> Html {
+    let (word, tone) = verdict(mark, *owner);
     html! {
         <tr>
             <td>{ mark.line }</td>
@@ -245,33 +275,48 @@ fn Row(RowProps { mark, columns }: &RowProps) -> Html {
 /// `page` is the URL to which a link's fragment is added.
 fn csv(header: &[String], rows: &[Rc<Mark>], page: &str) -> String {
     let columns = pasted_columns(rows);
-    let (totals, owners) = totals::of(rows);
-    let line =
+    let totals = Totals::of(header, rows);
+    let fields =
         |cells: &[String]| Vec::from_iter(cells.iter().map(|cell| csv_field(cell))).join(",");
     // Without the byte order mark, Excel misreads names that are not ASCII.
     let mut csv = format!(
         "\u{feff}{},Student's total\r\n",
-        line(&headings(header, &columns))
+        fields(&headings(header, &columns))
     );
-    for (mark, owner) in rows.iter().zip(owners) {
-        let mut cells = vec![mark.line.to_string()];
-        cells.extend(columns.iter().map(|&column| as_text(cell(mark, column))));
+    for (mark, &owner) in rows.iter().zip(&totals.owners) {
+        let mut line = vec![mark.line.to_string()];
+        line.extend(columns.iter().map(|column| match cell(mark, *column) {
+            name if totals.columns.contains(column) => csv_field(&as_text(name)),
+            other => teachers_field(other),
+        }));
         let link = mark
             .fragment
             .as_ref()
             .map(|fragment| format!("{page}{fragment}"));
-        cells.extend([
+        let total = owner.map(|it| totals.students[it.student].solved.len().to_string());
+        line.push(fields(&[
             as_text(&mark.name),
             mark.challenge.clone(),
-            verdict(mark).0,
+            verdict(mark, owner).0,
             actions(mark),
             mark.reason.clone(),
             link.unwrap_or_default(),
-            totals[owner].solved.len().to_string(),
-        ]);
-        csv += &(line(&cells) + "\r\n");
+            total.unwrap_or_default(),
+        ]));
+        csv += &(line.join(",") + "\r\n");
     }
     csv
+}
+
+/// Writes a cell so that a spreadsheet reads the teacher's numbers and dates as such, but evaluates
+/// nothing, and takes no digit from an identifier such as `00123`.
+fn teachers_field(cell: &str) -> String {
+    let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|it| it.is_ascii_digit());
+    match cell.strip_prefix('-') {
+        Some(number) if number.splitn(2, ['.', ',']).all(is_digits) => format!("\"{cell}\""),
+        _ if is_digits(cell) => as_text(cell),
+        _ => csv_field(cell),
+    }
 }
 
 /// Puts an apostrophe before a name that a spreadsheet would turn into another number or a date.
@@ -301,6 +346,21 @@ mod tests {
                 .lines()
                 .skip(1)
                 .eq(expected.map(|name| format!("0,{name},,Not judged,,,,0")))
+        );
+    }
+
+    #[test]
+    fn the_teachers_numbers_and_dates_do_not() {
+        let cells = ["1-2", "7.5", "2026-11-03", "-0,5", "00123", "-1+A1", "=A1"];
+        let row = Mark {
+            cells: cells.map(str::to_owned).into(),
+            name: "1-2".to_owned(),
+            ..Mark::default()
+        };
+        let csv = csv(&[], &[Rc::new(row)], "");
+        assert!(
+            csv.contains("\n0,'1-2,7.5,2026-11-03,\"-0,5\",'00123,'-1+A1,'=A1,'1-2,"),
+            "{csv}"
         );
     }
 }

@@ -1,77 +1,114 @@
-//! Counts the challenges that each student has solved.
+//! Counts the challenges that each student has solved under their own name.
 
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use super::roster::{Signature, Student, naming_columns, own_text};
 use crate::curriculum::attempt::Status;
 use crate::wire::marking::Mark;
 
-#[derive(Debug, PartialEq, Eq)]
-pub(super) struct Total<'a> {
-    pub student: String,
+pub(super) struct Total {
+    pub student: Student,
     /// Each challenge counts once, however often it was handed in.
-    pub solved: Vec<&'a str>,
+    pub solved: Vec<String>,
     /// How many of the solutions are also on another line.
     pub shared: usize,
+    /// How many solutions earn nothing, because they have another name or none.
+    pub foreign: usize,
 }
 
-/// Returns the students in the order of their first rows, and the index of each row's student.
-pub(super) fn of(rows: &[Rc<Mark>]) -> (Vec<Total<'_>>, Vec<usize>) {
-    let (mut totals, mut keys, mut owners) = (Vec::new(), Vec::new(), Vec::new());
-    for line in rows.chunk_by(|one, other| one.line == other.line) {
-        let named = line.iter().find(|mark| !mark.name.is_empty());
-        for mark in line {
-            let student = match Some(mark).filter(|it| !it.name.is_empty()).or(named) {
-                Some(named) => named.name.clone(),
-                None => format!("{} (line {})", mark.cells.join(" ").trim(), mark.line),
-            };
-            // Names that differ only in case have the same variant.
-            let key = student.to_lowercase();
-            let index = keys.iter().position(|it| *it == key).unwrap_or_else(|| {
-                keys.push(key);
-                totals.push(Total {
+/// Whom a row is counted for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Owner {
+    /// An index into [`Totals::students`].
+    pub student: usize,
+    /// Whether the link has that student's name.
+    pub is_signed: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Totals {
+    /// The teacher's students in the order of their first rows, and then those whom only links name.
+    pub students: Vec<Total>,
+    /// The owner of each row, unless neither the row nor its link has a name.
+    pub owners: Vec<Option<Owner>>,
+    /// The pasted columns that name the students.
+    pub columns: Vec<usize>,
+}
+
+impl Totals {
+    pub(super) fn of(header: &[String], rows: &[Rc<Mark>]) -> Self {
+        let mut totals = Self {
+            columns: naming_columns(header, rows),
+            ..Self::default()
+        };
+        let listed = Vec::from_iter(rows.iter().map(|row| {
+            let student = Student::new(totals.columns.iter().map(|&it| own_text(row, it)))?;
+            Some(totals.enrol(student))
+        }));
+        let class = totals.students.len();
+        let mut bearers = BTreeMap::new();
+        for (mark, listed) in rows.iter().zip(listed) {
+            let bearers = bearers
+                .entry(&mark.name)
+                .or_insert_with(|| best_fits(&totals.students[..class], &mark.name));
+            let owner = match (listed, &bearers[..]) {
+                (Some(student), _) => Some(Owner {
                     student,
-                    solved: Vec::new(),
-                    shared: 0,
-                });
-                totals.len() - 1
-            });
-            let total = &mut totals[index];
-            if mark.status == Some(Status::Solved) && !total.solved.contains(&&*mark.challenge) {
-                total.solved.push(&mark.challenge);
-                total.shared += usize::from(mark.same_as.is_some());
+                    is_signed: bearers.contains(&student),
+                }),
+                (None, &[student]) => Some(Owner {
+                    student,
+                    is_signed: true,
+                }),
+                (None, _) => Student::new([&*mark.name]).map(|it| Owner {
+                    student: totals.enrol(it),
+                    is_signed: true,
+                }),
+            };
+            if let Some(owner) = owner.filter(|_| mark.status == Some(Status::Solved)) {
+                totals.students[owner.student].add(mark, owner.is_signed);
             }
-            owners.push(index);
+            totals.owners.push(owner);
+        }
+        totals
+    }
+
+    /// Returns the index of a student, who is added if new.
+    fn enrol(&mut self, student: Student) -> usize {
+        let known = self.students.iter().position(|it| it.student.is(&student));
+        known.unwrap_or_else(|| {
+            self.students.push(Total {
+                student,
+                solved: Vec::new(),
+                shared: 0,
+                foreign: 0,
+            });
+            self.students.len() - 1
+        })
+    }
+}
+
+impl Total {
+    fn add(&mut self, solution: &Mark, is_signed: bool) {
+        if !is_signed {
+            self.foreign += 1;
+        } else if !self.solved.contains(&solution.challenge) {
+            self.solved.push(solution.challenge.clone());
+            self.shared += usize::from(solution.same_as.is_some());
         }
     }
-    (totals, owners)
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_challenge_counts_once_for_each_student() {
-        let rows = [
-            (1, "Ada", "zone", Status::Solved),
-            (1, "", "hint", Status::Solved),
-            (2, "Ben", "zone", Status::Failed),
-            (3, "ada", "zone", Status::Solved),
-        ];
-        let rows = rows.map(|(line, name, challenge, status)| {
-            Rc::new(Mark {
-                line,
-                name: name.into(),
-                challenge: challenge.into(),
-                status: Some(status),
-                ..Mark::default()
-            })
-        });
-        let (totals, owners) = of(&rows);
-        let counts = Vec::from_iter(totals.iter().map(|it| (&*it.student, it.solved.len())));
-        assert_eq!(
-            (counts, owners),
-            (vec![("Ada", 2), ("Ben", 0)], vec![0, 0, 1, 0])
-        );
-    }
+/// Returns the indices of the students whom `name` fits best. “Ann Lee” is not Ann if there is an Ann Lee.
+fn best_fits(class: &[Total], name: &str) -> Vec<usize> {
+    let signature = Signature::new(name);
+    let fits = Vec::from_iter(class.iter().map(|it| it.student.fit(&signature)));
+    let best = fits.iter().copied().max().filter(|&fit| fit > 0);
+    (0..fits.len())
+        .filter(|&index| Some(fits[index]) == best)
+        .collect()
 }

@@ -1,0 +1,137 @@
+//! Finds the students in the teacher's rows, and says whose name a link has.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use js_sys::JsString;
+
+use crate::curriculum::address::Chapter;
+use crate::wire::marking::Mark;
+
+/// Words in the title of a column that names the students, and of one that names their work instead.
+const TITLES: [&str; 5] = ["student", "id", "number", "email", "mail"];
+const OTHER_TITLES: [&str; 5] = ["assignment", "challenge", "file", "response", "submission"];
+
+type Words = BTreeSet<String>;
+
+/// A student, as the cells of a row or a link name them.
+pub(super) struct Student {
+    pub label: String,
+    words: Words,
+    /// The same without numbers and addresses, unless there is nothing else.
+    name: Words,
+    /// The cells in lower case.
+    cells: Vec<String>,
+}
+
+/// The name in a link.
+pub(super) struct Signature {
+    text: String,
+    words: Words,
+}
+
+impl Signature {
+    pub(super) fn new(name: &str) -> Self {
+        Self {
+            text: name.to_lowercase(),
+            words: words(name),
+        }
+    }
+}
+
+impl Student {
+    /// Returns `None` if all cells are empty.
+    pub(super) fn new<'a>(cells: impl IntoIterator<Item = &'a str>) -> Option<Self> {
+        let cells = Vec::from_iter(cells.into_iter().filter(|cell| !cell.is_empty()));
+        let is_name = |cell: &&str| !cell.contains(|it: char| it.is_numeric() || it == '@');
+        let label = cells.join(" ");
+        let name = Words::from_iter(cells.iter().copied().filter(is_name).flat_map(words));
+        (!cells.is_empty()).then(|| Self {
+            name: if name.is_empty() { words(&label) } else { name },
+            words: words(&label),
+            cells: cells.iter().map(|cell| cell.to_lowercase()).collect(),
+            label,
+        })
+    }
+
+    pub(super) fn is(&self, other: &Self) -> bool {
+        self.cells == other.cells
+    }
+
+    /// Returns 0 if `signature` is not the student's, and otherwise more the better it fits. Either
+    /// may leave out words of the other, as in “Zoë” for “Li, Zoë”.
+    pub(super) fn fit(&self, signature: &Signature) -> u8 {
+        let is_within = |some: &Words, all| !some.is_empty() && some.is_subset(all);
+        u8::from(self.cells.contains(&signature.text))
+            + u8::from(is_within(&signature.words, &self.words))
+            + u8::from(is_within(&self.name, &signature.words))
+    }
+}
+
+/// Splits a name into words, in lower case and without accents.
+fn words(name: &str) -> Words {
+    // The browser has Unicode's tables, which are too large to add to the page.
+    let mut name = if cfg!(target_arch = "wasm32") {
+        JsString::from(name).normalize("NFD").into()
+    } else {
+        name.to_owned()
+    };
+    name.retain(|it| !matches!(it, '\u{300}'..='\u{36f}'));
+    let words = name.split(|it: char| !it.is_alphanumeric());
+    words
+        .filter(|word| !word.is_empty())
+        .map(str::to_lowercase)
+        .collect()
+}
+
+/// Returns a cell without the titles that *Copy my solutions* writes before its links.
+pub(super) fn own_text(mark: &Mark, column: usize) -> &str {
+    let mut cell = super::cell(mark, column);
+    let titles = Chapter::ALL.map(Chapter::challenge_title);
+    while let Some(rest) = titles.iter().find_map(|title| cell.strip_suffix(title)) {
+        cell = rest.trim_end();
+    }
+    cell
+}
+
+/// Returns the columns that name the students: those whose title says so, and those that have the names
+/// in the links. Failing both, it is the first that has words, or else whole numbers.
+pub(super) fn naming_columns(header: &[String], rows: &[Rc<Mark>]) -> Vec<usize> {
+    let columns = super::pasted_columns(rows);
+    let signed = rows.iter().filter(|row| !row.name.is_empty());
+    let signed = Vec::from_iter(signed.map(|row| (row, Signature::new(&row.name))));
+    let matches = Vec::from_iter(columns.iter().map(|&column| {
+        let fits = signed.iter().filter(|(row, signature)| {
+            Student::new([own_text(row, column)]).is_some_and(|it| it.fit(signature) > 0)
+        });
+        fits.count()
+    }));
+    let most = matches.iter().copied().max().unwrap_or(0);
+    let is_titled = |column: usize| {
+        let title = header
+            .get(column)
+            .map(|title| words(title))
+            .unwrap_or_default();
+        title
+            .iter()
+            .any(|word| word.ends_with("name") || TITLES.contains(&&**word))
+            && !OTHER_TITLES.iter().any(|&word| title.contains(word))
+    };
+    // A few matches are chance, or a remark about another student.
+    let named = columns
+        .iter()
+        .zip(matches)
+        .filter(|&(&column, matches)| is_titled(column) || 2 * matches > most);
+    let named = Vec::from_iter(named.map(|(&column, _)| column));
+    if !named.is_empty() {
+        return named;
+    }
+    let first = |is_name: fn(&str) -> bool| {
+        columns
+            .iter()
+            .copied()
+            .find(|&column| rows.iter().any(|row| is_name(own_text(row, column))))
+    };
+    let has_words = |cell: &str| cell.contains(char::is_alphabetic) && !cell.contains([':', '/']);
+    Vec::from_iter(first(has_words).or_else(|| first(|cell| cell.parse::<u64>().is_ok())))
+}
