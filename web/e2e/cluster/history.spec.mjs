@@ -164,3 +164,12 @@ for (const first of (process.env.RINGLAB_SEED ?? '7,8,9').split(',').map(Number)
     },
   );
 }
+
+test('the table’s last figure is in view on a laptop', { tag: '@long' }, async ({ cluster, page }) => {
+  await page.setViewportSize({ width: 1366, height: 650 });
+  await cluster.open({ view: 'cluster?simple', keys: 'words', nodes: 4, virtualNodes: 1 });
+  await cluster.click('Remove node');
+  await cluster.click('Table');
+  const hidden = await cluster.role('group', 'Changes').evaluate((it) => it.scrollWidth - it.clientWidth);
+  expect(hidden).toBe(0);
+});

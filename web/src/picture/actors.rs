@@ -113,7 +113,6 @@ pub(crate) fn draw(
     html! {
         <g data-layer="request" class={layout.is_large().then_some("o-roomy")}>
             <g>{ idle.draw("o-replica") }</g>
-            <g>{ player.map(|player| arrows(scene, layout, player)) }</g>
             <g>{ for chips.into_iter().flatten() }</g>
             <g>{ tally.and_then(|tally| counter(scene, layout, tally)) }</g>
         </g>
@@ -148,7 +147,7 @@ fn counter(scene: &Scene, layout: &Layout, tally: Tally) -> Option<Html> {
 }
 
 /// Draws the steps so far. With reduced motion it numbers them.
-fn arrows(scene: &Scene, layout: &Layout, player: &Player) -> Html {
+pub(super) fn arrows(scene: &Scene, layout: &Layout, player: &Player) -> Html {
     let shown = player.story.steps[..=player.step].iter().enumerate();
     let groups = shown.map(|(index, step)| {
         let is_current = index == player.step;
