@@ -40,23 +40,25 @@ test(
 
     await cluster.role('link', 'Learn').click();
     await expect(page.locator('.chapters .badge')).toHaveCount(1);
-    const lines = [`Zoë\t${page.url().split('#')[0]}${link}`, `Ben, ${link}`, link.slice(0, -20), ...RELEASED];
+    const lines = [`Li, Zoe\t${page.url().split('#')[0]}${link}`, `Ben, ${link}`, link.slice(0, -20), ...RELEASED];
     await cluster.role('textbox', 'Links to mark').fill(lines.join('\r\n'));
     await cluster.click('Mark links');
     const table = cluster.role('table', 'Verdicts');
     await expect(table.locator('.badge')).toHaveText([
       'Solved: same run as line 2',
-      'Solved: same run as line 1',
+      'Not counted: another name',
       'Not judged',
       ...RELEASED.map(() => 'Solved'),
     ]);
     await expect(table.getByRole('row').nth(2)).toContainText(`Ben${name}`);
     await expect(table.getByRole('row').nth(2)).toContainText('are those of line 1');
+    const totals = cluster.role('table', 'Totals').getByRole('row');
+    await expect(totals).toHaveText([/^Student/, /^Li, Zoe1/, /^Ben0/]);
     await expectAccessible(page);
     const download = page.waitForEvent('download');
     await cluster.click('Download CSV');
     expect(readFileSync(await (await download).path(), 'utf8')).toContain(
-      `\r\n1,Zoë,'${name},Lose an acknowledged write,Solved: same run as line 2,3 of 3,`,
+      `\r\n1,"Li, Zoe",'${name},Lose an acknowledged write,Solved: same run as line 2,3 of 3,`,
     );
   },
 );
@@ -75,6 +77,40 @@ test(
     await weight.fill('4');
     await weight.press('Enter');
     await expect(course.challenge).toContainText('Solved · 1 of 2 actions');
+  },
+);
+
+test(
+  'a verdict waits for its request, and a solution stays with its name',
+  { tag: ['@long', '@ci'] },
+  async ({ cluster, course, page }) => {
+    const verdict = course.challenge.getByRole('status');
+    const skip = () => cluster.click('Skip to the result');
+    await cluster.open('#challenge/stale-read?name=Zoë');
+    const [, behind] = /Make (node\d)/.exec(await course.challenge.getByText('Make node').textContent());
+    const others = ['node1', 'node2', 'node3'].filter((node) => node !== behind);
+    await course.send('Put', 'old');
+    await skip();
+    await course.act(behind, 'Crash');
+    await course.send('Put', 'new');
+    await skip();
+    await course.act(behind, 'Restart');
+    for (const node of others) await course.act(node, 'Partition');
+    await course.send('Get');
+    await cluster.click('Previous step of the request');
+    await page.waitForFunction(() => localStorage.getItem('ringlab-solutions'));
+    await expect(verdict).toContainText('Not solved yet');
+    await skip();
+    await expect(verdict).toContainText('Solved · 4 of 5');
+
+    await cluster.open('#challenge/stale-read?name=Zoë');
+    await expect(verdict).toContainText('Solved before');
+    await expect(cluster.role('button', 'Copy my solutions (1)')).toBeEnabled();
+    await course.challenge.getByRole('textbox').fill('Cy');
+    await page.keyboard.press('Tab');
+    await expect(cluster.role('button', 'Copy my solutions (0)')).toBeDisabled();
+    await expect(course.challenge.getByText('go back to the name “Zoë”')).toBeInViewport();
+    await expect(verdict).toContainText('Not solved yet');
   },
 );
 

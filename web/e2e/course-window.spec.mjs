@@ -63,13 +63,13 @@ for (const one of cases) {
 }
 
 for (const viewport of WINDOWS) {
-  test(`the challenges fit a window of ${viewport.width} px`, { tag: '@long' }, async ({ cluster, course, page }) => {
+  test(`the challenges suit a window of ${viewport.width} px`, { tag: '@long' }, async ({ cluster, course, page }) => {
     await page.setViewportSize(viewport);
     for (const challenge of CHALLENGES) {
       await cluster.open(`#challenge/${challenge}`);
       await expect(course.challenge).toContainText('Not solved yet');
       await course.challenge.getByText('Hint', { exact: true }).click();
-      await expectFit(page, challenge);
+      await (viewport === PHONE ? expectLegible : expectFit)(page, challenge);
     }
   });
 }
@@ -97,6 +97,43 @@ test(
     await expect(page.locator('.narration')).toBeInViewport({ ratio: 1 });
   },
 );
+
+/** Returns the text of those elements that hide a part of it. */
+const cut = (locator) =>
+  locator.evaluateAll((all) =>
+    all
+      .filter((it) => it.scrollHeight > it.clientHeight + 1 || it.scrollWidth > it.clientWidth + 1)
+      .map((it) => it.textContent),
+  );
+
+test('a phone shows all of a challenge’s text and siblings, and of a change', CI, async ({ cluster, course, page }) => {
+  await page.setViewportSize(PHONE);
+  await cluster.open('#challenge/siblings');
+  await expect(course.challenge.getByText('Hint', { exact: true })).toBeInViewport({ ratio: 1 });
+  for (const [user, cart] of [['Ben'], ['Ada', 'bread, jam'], ['Ben', 'bread, eggs']]) {
+    await cluster.click(user);
+    await course.send(cart ? 'Put' : 'Get', cart);
+    await cluster.click('Skip to the result');
+  }
+  await expect(course.cards.first()).toContainText('2 siblings');
+  expect(await cut(page.locator('#challenge-text, .version'))).toEqual([]);
+  await expect(page.locator('.verdict')).toBeInViewport({ ratio: 1 });
+  const layers = await page.locator('.o-hop, [data-marker]').evaluateAll((all) => all.map((it) => it.dataset.marker));
+  expect(layers.at(-1), 'markers are drawn over arrows').toBeDefined();
+
+  await cluster.paste('learn/ring/3');
+  await expect(page.locator('[data-count=node5]')).toBeVisible();
+  await expect(page.locator('[data-card]').filter({ visible: true })).toHaveCount(0);
+});
+
+test('a low window shows the sentences of a request and of the versions', CI, async ({ cluster, course, page }) => {
+  await page.setViewportSize({ width: 683, height: 325 });
+  await cluster.open('#learn/siblings/2');
+  await course.doStep();
+  await page.evaluate(() => scrollTo(0, 150));
+  await expect(page.locator('.narration p')).toBeInViewport({ ratio: 1 });
+  expect(await cut(page.locator('.version-graph li > *'))).toEqual([]);
+});
 
 test('a smaller window scrolls, but never by itself, and clips nothing', CI, async ({ cluster, course, page }) => {
   await page.setViewportSize({ width: 683, height: 325 });

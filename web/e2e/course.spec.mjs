@@ -104,7 +104,7 @@ test(
     await expect(course.held).toContainText('Coordinator → Client: failed');
     await press('Deliver');
     const outcome = async () => {
-      await expect(course.result).toContainText('Failed: 1 of 2');
+      await expect(course.result).toContainText('Failed: needed 2 answers, got 1');
       await expect(course.cards).toHaveText(['Lisbon v2', 'Porto v1 stale', 'Lisbon v2']);
     };
     await outcome();
@@ -157,6 +157,52 @@ test('progress survives closing the tab', { tag: ['@long', '@ci'] }, async ({ cl
   await cluster.open('');
   await expect(course.heading).toHaveText('Chapter 3 of 8, step 2 of 4');
 });
+
+test(
+  'Learn shows what is done, and revising keeps every place, also one of 1.1.0',
+  { tag: ['@long', '@ci'] },
+  async ({ cluster, course, page }) => {
+    const link = (name) => cluster.role('link', name);
+    await cluster.open('#learn');
+    await page.evaluate(() => localStorage.setItem('ringlab-place', 'learn/zones/2'));
+    await link('Start: Copies and quorums').click();
+    await expect(course.heading).toContainText('step 1 of 4');
+    await cluster.idle();
+    await course.doStep();
+    await course.next();
+    await link('Learn').click();
+    await link('Start: Copies and quorums').click();
+    await expect(course.heading).toContainText('step 1 of 4');
+    await cluster.open('#learn');
+    await expect(page.locator('.chapters .badge')).toHaveText(['1 of 4 steps done']);
+    await expect(page.locator('.chapters .primary')).toHaveAttribute('href', '#resume/learn/quorums/2');
+    await expect(page.locator('.chapters [href="#resume/learn/zones/2"]')).toHaveText('Continue');
+  },
+);
+
+test('the first prediction counts', { tag: ['@long', '@ci'] }, async ({ cluster, course }) => {
+  await cluster.open('#learn/quorums/3');
+  await cluster.click('Porto');
+  await course.action.click();
+  await cluster.click('Previous step of the request');
+  await cluster.role('button', 'Lisbon').click({ force: true });
+  await cluster.click('Skip to the result');
+  await expect(course.guide).toContainText('Not what you predicted');
+});
+
+test(
+  'a finding waits for the Merkle trees, whose keys are named in full',
+  { tag: '@long' },
+  async ({ cluster, course, page }) => {
+    const figure = page.locator('.mechanism');
+    await cluster.open('#learn/repair/4');
+    await cluster.click('Yes');
+    await course.action.click();
+    await expect(course.guide).toContainText('Follow the comparison');
+    await expect(course.guide).toContainText('As you predicted');
+    expect(await figure.textContent()).toMatch(/^[^…]*The trees then agreed/);
+  },
+);
 
 test(
   'the course can be left for one’s own cluster, resumed, and gone back in',

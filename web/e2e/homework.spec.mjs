@@ -125,21 +125,21 @@ test(
         await solve({ cluster, course, goal, nodes: goal.match(/node\d/g) });
         await expect(course.challenge).toContainText(/Solved.*copy them before you close the page/);
         await cluster.click('Start over');
-        await expect(course.challenge).toContainText('Not solved yet');
+        await expect(course.challenge).toContainText('Solved before');
       });
     }
     await cluster.click('Copy my solutions (8)');
     const handedIn = await cluster.role('textbox', 'Text to copy').inputValue();
     await site.close();
 
-    const cells = ['2026/11/03 17:01:22', 'a.long.address@students.example.edu', 'Wong, Srisuda'];
+    const cells = ['2026/11/03 17:01:22', 'a.long.address@students.example.edu', NAME.split(' ').reverse().join(', ')];
     await teacher.open('#learn');
     await teacher.role('textbox', 'Links to mark').fill([...cells, handedIn].map((cell) => `"${cell}"`).join(','));
     await teacher.click('Mark links');
     const table = teacher.role('table', 'Verdicts');
     await expect(table.locator('.badge')).toHaveText(Array(8).fill('Solved'));
     await expect(table.getByRole('row').last().getByRole('cell')).toContainText([...cells, NAME, 'Solved']);
-    await expect(teacher.role('table', 'Totals')).toContainText(`${NAME}8`);
+    await expect(teacher.role('table', 'Totals')).toContainText(`${cells[2]}8`);
     const [run] = await Promise.all([page.context().waitForEvent('page'), table.getByRole('link').nth(4).click()]);
     await expect(run.locator('#app .verdict')).toContainText('Solved · 5 of 6');
   },

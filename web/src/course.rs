@@ -21,8 +21,7 @@ use self::challenge_card::ChallengeCard;
 use self::guide::Guide;
 use self::heading::Welcome;
 use crate::linked::Course;
-use crate::request::Player;
-use crate::views::cluster::{Lesson, PanelProps, Part};
+use crate::views::cluster::{Lesson, PanelProps, Part, Playing};
 
 /// Returns what a step or a challenge needs of the Cluster view.
 pub(crate) fn lesson(course: &Course) -> Lesson {
@@ -46,7 +45,7 @@ pub(crate) fn lesson(course: &Course) -> Lesson {
 
 /// Renders the title and the card of the current step or challenge, or else the invitation to the
 /// course. A challenge also gets `buttons`.
-pub(crate) fn card(panel: PanelProps, player: Option<Player>, buttons: Html) -> Html {
+pub(crate) fn card(panel: PanelProps, playing: Option<Playing>, buttons: Html) -> Html {
     let Some(course) = &panel.view.course else {
         return html! { if panel.screen.has(Part::Overview) { <Welcome /> } };
     };
@@ -56,9 +55,9 @@ pub(crate) fn card(panel: PanelProps, player: Option<Player>, buttons: Html) -> 
                 { heading::chapter(course) }
             }
             if let Some(attempt) = panel.view.attempt() {
-                <ChallengeCard attempt={attempt.clone()} panel={panel.clone()}>{ buttons }</ChallengeCard>
+                <ChallengeCard attempt={attempt.clone()} panel={panel.clone()} {playing}>{ buttons }</ChallengeCard>
             } else {
-                <Guide panel={panel.clone()} {player} />
+                <Guide panel={panel.clone()} {playing} />
             }
         </>
     }

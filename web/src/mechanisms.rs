@@ -6,6 +6,7 @@ mod merkle;
 pub(crate) mod versions;
 
 use ringlab_core::ring::NodeId;
+use ringlab_core::time::Instant;
 use ringlab_sim::internal::engine::protocol::COORDINATOR;
 use yew::prelude::*;
 
@@ -48,6 +49,9 @@ pub(crate) struct Props {
     pub mechanism: Mechanism,
     pub state: Throttled,
     pub selected: Option<NodeId>,
+    /// Called with the time of a Merkle repair, once the picture has reached its end.
+    #[prop_or_default]
+    pub on_repaired: Callback<Instant>,
 }
 
 #[component]
@@ -72,7 +76,7 @@ pub(crate) fn MechanismFigure(props: &Props) -> Html {
             }
         },
         Mechanism::Merkle(_) => match frame.trees.clone() {
-            Some(trees) => html! { <Merkle names={trees.nodes.map(|node| name(&props.state, node))} {trees} /> },
+            Some(trees) => html! { <Merkle names={trees.nodes.map(|node| name(&props.state, node))} {trees} on_repaired={&props.on_repaired} /> },
             None if table.effective.0 == 1 => caption("With one copy of each key, there is no other replica to compare with."),
             None => caption("No two trees can be compared yet."),
         },

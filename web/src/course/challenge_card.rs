@@ -4,7 +4,7 @@ use yew::prelude::*;
 
 use super::guide::{CHALLENGE_TEXT, back, move_on, open};
 use super::progress;
-use super::solutions::{self, CopySolutions};
+use super::solutions::{self, CopySolutions, Solutions};
 use crate::curriculum::address::{Address, Place, clean_name};
 use crate::curriculum::attempt::{Attempt, Status, Verdict};
 use crate::hooks::{action, use_channel, use_dispatch, use_engine};
@@ -13,7 +13,7 @@ use crate::state::Action;
 use crate::ui::prose::prose;
 use crate::ui::widgets::Tone;
 use crate::views::cluster::headline::activity;
-use crate::views::cluster::{PanelProps, Part};
+use crate::views::cluster::{PanelProps, Part, Playing};
 use crate::views::field::Field;
 use crate::wire::challenge::ChallengeChannel;
 
@@ -21,6 +21,7 @@ use crate::wire::challenge::ChallengeChannel;
 pub(super) struct Props {
     pub attempt: Attempt,
     pub panel: PanelProps,
+    pub playing: Option<Playing>,
     /// Further buttons.
     pub children: Html,
 }
@@ -30,6 +31,7 @@ pub(super) fn ChallengeCard(
     Props {
         attempt,
         panel,
+        playing,
         children,
     }: &Props,
 ) -> Html {
@@ -62,6 +64,17 @@ pub(super) fn ChallengeCard(
         },
     );
 
+    // The worker has judged a request long before the picture has played it.
+    let mut requests = state.frame.user_requests.iter();
+    let is_ahead = playing.is_some()
+        || state.is_busy()
+        || requests.any(|it| it.answer.is_none() && !it.is_held);
+    let shown = use_mut_ref(|| (None::<(u32, Verdict)>, Solutions::load()));
+    let is_of_this_run = matches!(shown.borrow().0, Some((run, _)) if run == state.generation);
+    if !is_ahead || !is_of_this_run {
+        shown.replace(((*latest).clone(), Solutions::load()));
+    }
+    let (latest, solutions) = shown.borrow().clone();
     let latest = latest
         .as_ref()
         .filter(|(_, verdict)| verdict.attempt == *attempt);
@@ -69,16 +82,28 @@ pub(super) fn ChallengeCard(
     let verdict =
         latest.filter(|(run, _)| is_ready && *run == state.generation && !view.is_link_rejected);
     let verdict = verdict.map(|(_, verdict)| verdict);
+    let chapter = attempt.chapter;
+    let was_solved =
+        solutions.own(chapter, &attempt.name).is_some() || progress::was_solved(chapter);
     let (word, tone) = match verdict.map(|verdict| verdict.status) {
         None if view.is_link_rejected => ("Not judged: the link could not be opened", Tone::Warn),
         None => ("Judging…", Tone::Neutral),
+        Some(Status::Open) if was_solved => ("Solved before. This attempt", Tone::Neutral),
         Some(Status::Open) => ("Not solved yet", Tone::Neutral),
         Some(Status::Solved) => ("Solved", Tone::Good),
         Some(Status::Failed) => ("Failed", Tone::Bad),
     };
-    let chapter = attempt.chapter;
+    // A click on Copy my solutions can come between a new name and the start of its variant.
+    let renamed = use_state_eq(|| None::<(u32, String)>);
+    let name = match &*renamed {
+        Some((run, name)) if *run == state.generation => name.clone(),
+        _ => attempt.name.clone(),
+    };
+    let advice = solutions.advice(&name);
+    let run = state.generation;
     let rename = Callback::from(move |text: String| {
         let name = clean_name(&text)?;
+        renamed.set(Some((run, name.clone())));
         progress::save_name(&name);
         progress::open(&Address::Challenge(chapter, name));
         Ok(())
@@ -102,6 +127,7 @@ pub(super) fn ChallengeCard(
                 <p><strong>{ attempt.title() }{ ". " }</strong>{ brief.map(|it| prose(&it.goal)) }</p>
                 <p class="muted small">{ brief.map(|it| &it.rules) }</p>
                 <details hidden={brief.is_none_or(|it| it.hint.is_empty())}><summary>{ "Hint" }</summary><p>{ brief.map(|it| &it.hint) }</p></details>
+                if let Some(advice) = advice { <p class="small solutions-advice">{ advice }</p> }
             </div>
             <div class="guide-activity" hidden={activity.is_none()}>{ activity }</div>
             <p class="verdict" role="status">
@@ -121,7 +147,7 @@ pub(super) fn ChallengeCard(
                     <button class="button quiet" onclick={open(Address::Challenge(chapter, attempt.name.clone()))}>{ "Start over" }</button>
                 </div>
                 <div class="row">
-                    <CopySolutions count={solutions::count()} />
+                    <CopySolutions solutions={solutions.clone()} {name} />
                     { children.clone() }
                 </div>
             </div>

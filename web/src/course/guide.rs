@@ -1,7 +1,7 @@
 //! The card beside the picture that leads through a step of the course: a prediction, a task, and
 //! what came of it.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 
 use yew::prelude::*;
 
@@ -13,14 +13,13 @@ use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
 use crate::linked::Position;
-use crate::request::Player;
 use crate::state::{Action, ViewState};
 use crate::ui::click::on_single_click;
 use crate::ui::dom::{focus, focus_when_shown};
 use crate::ui::prose::prose;
 use crate::views::cluster::headline::activity;
 use crate::views::cluster::key_form::send;
-use crate::views::cluster::{PanelProps, Part};
+use crate::views::cluster::{PanelProps, Part, Playing};
 
 const FIRST_CHOICE: &str = "prediction-0";
 const STEP_TEXT: &str = "step-text";
@@ -29,14 +28,14 @@ pub(super) const CHALLENGE_TEXT: &str = "challenge-text";
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
     pub panel: PanelProps,
-    pub player: Option<Player>,
+    pub playing: Option<Playing>,
 }
 
 /// A label, and what its button does unless it is disabled.
 type Button = (&'static str, Option<Callback<MouseEvent>>);
 
 #[component]
-pub(super) fn Guide(Props { panel, player }: &Props) -> Html {
+pub(super) fn Guide(Props { panel, playing }: &Props) -> Html {
     let PanelProps { state, view, .. } = panel;
     let engine = use_engine();
     let dispatch = use_dispatch();
@@ -49,9 +48,8 @@ pub(super) fn Guide(Props { panel, player }: &Props) -> Html {
     let place = position.place;
     let chapter = chapters::text(place.chapter);
     let step = chapters::step(place).unwrap_or(&chapter.steps[0]);
-    let is_playing = player.as_ref().is_some_and(|player| !player.has_replied());
     let has_actions = state.frame.actions == 0 || !state.frame.recent_actions.is_empty();
-    let is_ready = view.is_showing(state) && !state.is_busy() && has_actions && !is_playing;
+    let is_ready = view.is_showing(state) && !state.is_busy() && has_actions && playing.is_none();
     let facts = state.nodes.get().filter(|_| is_ready).map(|table| Facts {
         state,
         table,
@@ -59,6 +57,15 @@ pub(super) fn Guide(Props { panel, player }: &Props) -> Html {
         is_comparing: view.is_comparing,
     });
     let (finding, is_outdated) = use_finding((state.generation, place), step, facts.as_ref());
+    // A step that is done when it opens is someone else's run, or has been recorded before.
+    let was_open = use_memo((state.generation, place), |_| Cell::new(false));
+    was_open.update(|it| it || facts.is_some() && finding.is_none());
+    let is_done = was_open.get() && finding.as_ref().is_some_and(|it| !it.is_off_task);
+    use_effect_with(is_done.then_some(place), |done| {
+        if let Some(place) = *done {
+            progress::finish(place);
+        }
+    });
     let recapped = use_state_eq(|| None);
     if !panel.screen.has(Part::Guide) {
         return Html::default();
@@ -97,15 +104,19 @@ pub(super) fn Guide(Props { panel, player }: &Props) -> Html {
     let text = match &finding {
         _ if is_recap => recap(chapter.recap),
         Some(finding) => explanation(step, position.prediction, finding, is_outdated),
-        None => instructions(step, position.prediction, is_playing),
+        None => instructions(step, position.prediction, *playing),
     };
+    // Once the run is under way, its outcome may be in sight.
+    let has_begun = state.frame.actions > position.since;
+    let is_locked = finding.is_some()
+        || has_begun && (position.prediction.is_some() || playing.is_some() || is_working(state));
     let activity = activity(panel, &engine);
     html! {
         <section class="guide" aria-label="Next step">
             <div id={STEP_TEXT} class="guide-text" aria-live="polite" tabindex="-1">{ text }</div>
             <div class="guide-activity" hidden={activity.is_none()}>{ activity }</div>
             <div class={classes!("row", "choices", finding.is_some().then_some("decided"))} role="group" aria-label="Your prediction" hidden={step.choices.is_empty() || is_recap}>
-                { choices(step, position, finding.as_ref(), &dispatch) }
+                { choices(step, position, finding.as_ref(), is_locked, &dispatch) }
             </div>
             <div class="row guide-buttons">
                 <button class="button primary guide-action" aria-disabled={onclick.is_none().to_string()}
@@ -138,14 +149,15 @@ fn use_finding(
     (finding.clone(), *now > *then)
 }
 
-fn instructions(step: &Step, prediction: Option<usize>, is_playing: bool) -> Html {
-    let (question, advice) = match prediction {
-        _ if is_playing => (
+fn instructions(step: &Step, prediction: Option<usize>, playing: Option<Playing>) -> Html {
+    let (question, advice) = match playing {
+        Some(Playing::Request) => (
             step.question,
             "Follow the request, step by step, below the picture.",
         ),
-        None if !step.choices.is_empty() => ("", step.question),
-        _ => (step.question, step.task),
+        Some(Playing::Repair) => (step.question, "Follow the comparison down the trees."),
+        None if prediction.is_none() && !step.choices.is_empty() => ("", step.question),
+        None => (step.question, step.task),
     };
     html! {
         <>
@@ -222,6 +234,7 @@ fn choices(
     step: &Step,
     position: Position,
     finding: Option<&Finding>,
+    is_locked: bool,
     dispatch: &Dispatch,
 ) -> Html {
     let buttons = step.choices.iter().enumerate().map(|(index, &label)| {
@@ -229,8 +242,8 @@ fn choices(
         let has_happened = finding.is_some_and(|finding| finding.choice == index);
         html! {
             <button id={format!("prediction-{index}")} class={classes!("button", has_happened.then_some("happened"))}
-                aria-pressed={(position.prediction == Some(index)).to_string()} aria-disabled={finding.is_some().to_string()}
-                onclick={finding.is_none().then(|| action(dispatch, predict))}>{ label }</button>
+                aria-pressed={(position.prediction == Some(index)).to_string()} aria-disabled={is_locked.to_string()}
+                onclick={(!is_locked).then(|| action(dispatch, predict))}>{ label }</button>
         }
     });
     buttons.collect()

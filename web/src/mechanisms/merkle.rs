@@ -7,7 +7,7 @@ use yew::prelude::*;
 
 use super::caption;
 use crate::charts::geometry::{Point, drawing, polyline, rect};
-use crate::charts::labels::{label, shorten};
+use crate::charts::labels::{label, shorten, widest};
 use crate::format::numbers::{count, duration};
 use crate::format::text::plural;
 use crate::hooks::use_shared;
@@ -20,11 +20,13 @@ const TOP: f64 = 16.0;
 const CELL_HEIGHT: f64 = 17.0;
 const CELL_WIDTH_MAX: f64 = 64.0;
 const DIGIT_WIDTH: f64 = 6.5;
+const NAME_PADDING: f64 = 6.0;
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
     pub trees: MerkleComparison,
     pub names: [String; 2],
+    pub on_repaired: Callback<Instant>,
 }
 
 #[component]
@@ -58,6 +60,15 @@ pub(super) fn Merkle(props: &Props) -> Html {
             let go = go.clone();
             let timer = next.map(|next| Timeout::new(STEP_MS, move || go.emit((next, true))));
             move || drop(timer)
+        },
+    );
+    let repaired = trees.repair.filter(|_| step == last).map(|it| it.at);
+    use_effect_with(
+        (repaired, props.on_repaired.clone()),
+        |(at, on_repaired)| {
+            if let Some(at) = *at {
+                on_repaired.emit(at);
+            }
         },
     );
     let button = |name: &'static str, symbol: &'static str, target: usize| {
@@ -131,10 +142,12 @@ fn row(
         digests, repaired, ..
     }) = trees.levels.get(level)
     else {
-        let keys = trees.leaf.iter().take((width / 46.0) as usize);
-        let each = (width / keys.len() as f64).min(CELL_WIDTH_MAX * 1.5);
+        // Fewer names are shown rather than parts of them. Those that differ come first.
+        let name = |key| String::from_utf8_lossy(key);
+        let each = (widest(trees.leaf.iter().map(|it| name(&it.0))) + NAME_PADDING).min(width);
+        let keys = trees.leaf.iter().take((width / each) as usize);
         let cells = keys.map(|(key, differs)| Cell {
-            text: shorten(&String::from_utf8_lossy(key), each * 1.1),
+            text: shorten(&name(key), each),
             differs: *differs && !is_repaired,
             differed: *differs,
         });
@@ -153,7 +166,7 @@ fn row(
     (cells.collect(), each)
 }
 
-fn draw(Props { trees, names }: &Props, step: usize, (width, height): Point) -> Html {
+fn draw(Props { trees, names, .. }: &Props, step: usize, (width, height): Point) -> Html {
     let rows = trees.levels.len() + usize::from(!trees.leaf.is_empty());
     let pitch = (height - TOP - CELL_HEIGHT - 6.0) / (rows.max(3) - 1) as f64;
     let top = |level: usize| TOP + pitch * level as f64;

@@ -38,7 +38,7 @@ use self::attention::use_attention;
 use self::headline::Headline;
 use self::history::{ClusterHistory, ClusterResult};
 use self::key_form::KeyForm;
-pub(crate) use self::lesson::{Feature, Lesson};
+pub(crate) use self::lesson::{Feature, Lesson, Playing};
 use self::nodes::{Nodes, use_selection};
 use self::pictures::use_second_picture;
 use self::playback::PlaybackBar;
@@ -51,7 +51,7 @@ use super::keys::KeyPicker;
 use crate::engine::state::{EngineState, Throttled};
 use crate::history::colours;
 use crate::hooks::{use_dispatch, use_engine};
-use crate::request::{Player, use_player};
+use crate::request::use_player;
 use crate::state::{Action, Panel, ViewState};
 use crate::ui::widgets::Tabs;
 
@@ -108,8 +108,8 @@ impl PartialEq for FrameProps {
 #[derive(PartialEq, Properties)]
 pub(crate) struct Props {
     pub frame: FrameProps,
-    /// Renders the lesson's card, given the request that is being played.
-    pub card: Callback<(PanelProps, Option<Player>), Html>,
+    /// Renders the lesson's card, given what the picture is still playing.
+    pub card: Callback<(PanelProps, Option<Playing>), Html>,
 }
 
 #[component]
@@ -133,15 +133,19 @@ pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
         state: (*earlier).clone().unwrap_or_else(|| props.state.clone()),
         ..props.clone()
     };
-    let (second_picture, hides_ring) = use_second_picture(&shown.throttled(), player.as_ref());
+    let second_picture = use_second_picture(&shown.throttled(), player.as_ref());
+    let playing = match &player {
+        Some(player) if !player.has_replied() => Some(Playing::Request),
+        _ => second_picture.is_repairing.then_some(Playing::Repair),
+    };
     let root = use_node_ref();
     use_attention(&root, &props.throttled(), player.is_some());
     let colours = use_memo(props.state.layouts.clone(), |_| {
         AttrValue::from(colours(props.state.entries()))
     });
     html! {
-        <div ref={root} style={(*colours).clone()} class={classes!("cluster", screen.classes(), hides_ring.then_some("ring-hidden"))}>
-            { card.emit((props.throttled(), player.clone())) }
+        <div ref={root} style={(*colours).clone()} class={classes!("cluster", screen.classes(), second_picture.hides_ring.then_some("ring-hidden"), cards::yield_to_columns(&props.state, view).then_some("columns-first"))}>
+            { card.emit((props.throttled(), playing)) }
             <Headline ..shown.throttled() />
             <div class="cluster-stage">
                 <div class="card cluster-ring"><ring::Ring frame={shown.clone()} player={player.clone()} /></div>
@@ -153,7 +157,7 @@ pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
                     <ClusterHistory ..shown.throttled() />
                 </div>
             } else {
-                { second_picture }
+                { second_picture.html }
             }
             if screen.offers(Feature::Requests) {
                 <KeyForm panel={props.throttled()} {player} />

@@ -3,13 +3,14 @@
 use ringlab_core::internal::sorted;
 use ringlab_core::ring::NodeId;
 use ringlab_sim::internal::engine::protocol::{Health, NodeRow, NodeTable};
-use ringlab_sim::internal::lab::protocol::{KeyWrite, ReplicaVersions};
+use ringlab_sim::internal::lab::protocol::{ActionKind, KeyWrite, ReplicaVersions};
 
 use crate::engine::nodes::{name_of, present};
 use crate::engine::state::EngineState;
 use crate::format::text::{brief, list, plural, user_name};
 use crate::mechanisms::versions::has_forked;
 use crate::picture::{Card, CardState, NodeCards};
+use crate::state::{Focus, ViewState};
 
 /// In a cluster that began empty, the cards take the place of the columns up to this many keys and nodes.
 const FEW_KEYS: u64 = 12;
@@ -22,6 +23,17 @@ pub(crate) fn has_large_cards(state: &EngineState) -> bool {
             && table.total.keys <= FEW_KEYS
             && present(table).count() <= FEW_NODES
     })
+}
+
+/// Returns whether the picture is about a change of the columns, which a row of cards would cover.
+pub(super) fn yield_to_columns(state: &EngineState, view: &ViewState) -> bool {
+    let frame = &state.frame;
+    let is_about_key = matches!(
+        frame.last_action,
+        Some(ActionKind::Request | ActionKind::Fault)
+    ) || frame.test.is_some()
+        || matches!(view.focus, Focus::Token(_));
+    !is_about_key && !has_large_cards(state)
 }
 
 /// Returns the cards of each node that has any. Every node has a large one.

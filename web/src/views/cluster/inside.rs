@@ -20,11 +20,8 @@ pub(super) fn use_mechanism(
         .chain(offered.iter().map(|it| it.title()));
     let options: Vec<_> = titles.map(|title| (title, title.into())).collect();
     let menu = html! { <Select<&'static str> label="Picture" {options} value={chosen.map_or(first, Mechanism::title)} on_change={move |title| choice.set(title)} /> };
-    (menu, chosen.map(|mechanism| figure(panel, mechanism)))
-}
-
-pub(super) fn figure(panel: &PanelProps, mechanism: Mechanism) -> Html {
-    html! { <MechanismFigure {mechanism} state={panel.state.clone()} selected={panel.view.selected()} /> }
+    let figure = |mechanism| html! { <MechanismFigure {mechanism} state={panel.state.clone()} selected={panel.view.selected()} /> };
+    (menu, chosen.map(figure))
 }
 
 #[derive(PartialEq, Properties)]

@@ -29,6 +29,14 @@ pub(crate) enum Feature {
     Picture(Mechanism),
 }
 
+/// What the picture plays after the fact. A lesson must not give its outcome away before then.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Playing {
+    Request,
+    /// The comparison of two Merkle trees.
+    Repair,
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Lesson {
     pub shows: &'static [Feature],

@@ -2,19 +2,26 @@
 
 use yew::prelude::*;
 
-use super::{PanelProps, inside};
-use crate::mechanisms::Mechanism;
+use super::PanelProps;
+use crate::mechanisms::{Mechanism, MechanismFigure};
 use crate::request::Player;
 use crate::ui::widgets::Segments;
 
 const RING: &str = "Ring";
 
-/// Returns the switch and the mechanism's picture, and whether that takes the ring's place.
-///
+#[derive(Default)]
+pub(super) struct SecondPicture {
+    /// The switch and the mechanism's picture.
+    pub html: Html,
+    pub hides_ring: bool,
+    /// Whether it is in view, and has yet to play the latest Merkle repair to its end.
+    pub is_repairing: bool,
+}
+
 /// A lesson is about its mechanism, except while a request travels on the ring. The user's choice
 /// holds until the step ends.
 #[hook]
-pub(super) fn use_second_picture(panel: &PanelProps, player: Option<&Player>) -> (Html, bool) {
+pub(super) fn use_second_picture(panel: &PanelProps, player: Option<&Player>) -> SecondPicture {
     let PanelProps {
         state,
         view,
@@ -22,8 +29,12 @@ pub(super) fn use_second_picture(panel: &PanelProps, player: Option<&Player>) ->
     } = panel;
     let step = (view.replaced_run, view.position().map(|it| it.place));
     let choice = use_state_eq(|| None);
+    let played = use_state_eq(|| None);
+    let on_repaired = use_callback((state.generation, played.setter()), |at, (run, played)| {
+        played.set(Some((*run, at)));
+    });
     let Some(mechanism) = screen.mechanism() else {
-        return (Html::default(), false);
+        return SecondPicture::default();
     };
     let title = mechanism.title();
     let mut requests = state.frame.user_requests.iter();
@@ -43,8 +54,16 @@ pub(super) fn use_second_picture(panel: &PanelProps, player: Option<&Player>) ->
         <>
             <div class="picture-switch"><Segments<&'static str> label="Picture" {options} {value} {on_change} /></div>
             // It stays mounted, so that it goes on recording and keeps its place.
-            <div class="second-picture" hidden={value == RING}>{ inside::figure(panel, mechanism) }</div>
+            <div class="second-picture" hidden={value == RING}>
+                <MechanismFigure {mechanism} state={state.clone()} selected={view.selected()} {on_repaired} />
+            </div>
         </>
     };
-    (html, value != RING)
+    let repair = state.frame.trees.as_ref().and_then(|trees| trees.repair);
+    let is_unplayed = repair.is_some_and(|it| *played != Some((state.generation, it.at)));
+    SecondPicture {
+        html,
+        hides_ring: value != RING,
+        is_repairing: value != RING && is_unplayed,
+    }
 }

@@ -128,6 +128,13 @@ impl std::fmt::Display for Place {
 }
 
 impl Address {
+    pub const fn chapter(&self) -> Chapter {
+        match self {
+            Self::Step(place) => place.chapter,
+            Self::Challenge(chapter, _) => *chapter,
+        }
+    }
+
     pub fn parse(fragment: &str) -> Option<Self> {
         if fragment == START {
             return Some(Self::Step(Place::default()));
