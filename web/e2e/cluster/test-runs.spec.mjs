@@ -163,6 +163,22 @@ test('the ring plays a request only on the nodes that it met', { tag: '@long' },
   await expect(changes).toHaveCount(0);
 });
 
+test('a replay has the faults that the test chose', { tag: '@long' }, async ({ cluster }) => {
+  const { link, digest } = await failure(async (sim) => {
+    sim.addNode();
+    sim.removeNode('node-1');
+    await sim.heal();
+    sim.cut('node-2', 'node-6');
+    await lostUpdate(sim);
+  });
+  await cluster.open(new URL(link).hash);
+  await expect(cluster.role('region', 'Failure')).toContainText('the cart holds only milk');
+  await expect(cluster.summary).toContainText('All 5 nodes are up, but messages from node-2 to node-6 are lost.');
+  expect(await cluster.digest()).toBe(digest);
+  await cluster.click('Heal all');
+  await expect(cluster.summary).toContainText('All 5 nodes are up.');
+});
+
 test('a replay that differs says so, and a damaged file is refused', { tag: '@long' }, async ({ cluster, page }) => {
   const { recording } = await failure(lostUpdate);
   const json = inflateSync(Buffer.from(recording.slice('v4.'.length), 'base64url')).toString();

@@ -46,6 +46,11 @@ impl Engine {
         self.cluster.unix_time().as_millis() as u64
     }
 
+    /// Returns the [wall clock](Self::unix_millis) at time zero.
+    pub(crate) fn start_millis(&self) -> u64 {
+        self.unix_millis() - self.now().since(Instant::ZERO).as_millis() as u64
+    }
+
     /// Returns the digest of all events so far.
     #[must_use]
     pub const fn history(&self) -> History {

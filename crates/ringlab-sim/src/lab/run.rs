@@ -30,6 +30,7 @@ use ringlab_core::time::Instant;
 
 use self::activity::Activity;
 use self::application::Application;
+pub(crate) use self::application::Success;
 pub(super) use self::backlog::Backlog;
 use self::copies::Copies;
 use self::gossip_log::GossipLog;

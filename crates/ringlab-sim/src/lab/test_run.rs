@@ -3,27 +3,38 @@
 //! Every call and fault is recorded as an [`Action`], so the [`Link`] of a run replays it in a
 //! [`Lab`](super::Lab) without the application.
 
+mod chosen;
 mod faults;
+mod scheduler;
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use ringlab_core::internal::api::ApiResult;
 use ringlab_core::internal::model::Health;
 use ringlab_core::keyspace::KeyspaceBuilder;
+use ringlab_core::ring::NodeName;
 use ringlab_core::time::Instant;
+use serde::Serialize;
 
+use self::chosen::Choices;
+pub use self::chosen::ChosenFault;
 pub use self::faults::FaultKind;
 use self::faults::FaultSchedule;
+pub use self::scheduler::{Scheduler, Wakeup};
 use super::protocol::{
-    ACTIONS_MAX, Action, Call, FAILURE_BYTES_MAX, LabError, Link, LinkError, Operation, Response,
-    TestFailure, TimedAction,
+    ACTIONS_MAX, Action, Call, Disconnect, FAILURE_BYTES_MAX, LabError, Link, LinkError, Operation,
+    Response, TestFailure, TimedAction, format_digest,
 };
 use super::run::Rejection;
+pub(crate) use super::run::Success;
 use super::timeline::Timeline;
 use crate::engine::Engine;
-use crate::engine::protocol::{ClusterSpec, Fault, KeySource, Setting};
+use crate::engine::protocol::{ClusterSpec, Command, Fault, KeySource, Setting, SettingError};
 
 /// Lets replicas converge within seconds of a fault.
-const REPAIR_SETTINGS: [(Setting, u64); 3] = [
+const REPAIR_SETTINGS: [(Setting, u64); 4] = [
+    (Setting::Gossip, 1),
     (Setting::AntiEntropy, 1),
     (Setting::AntiEntropyInterval, 2_000),
     (Setting::BucketCount, 16),
@@ -41,13 +52,18 @@ pub struct TestOptions {
     pub faults: Vec<FaultKind>,
     /// Whether to refuse conditional writes, as a cluster of processes does.
     pub processes: bool,
+    /// The repair settings that wait for the first fault that the test chooses.
+    deferred: Vec<(Setting, u64)>,
 }
 
 /// A simulated server that an application sends calls to.
 #[derive(Debug)]
 pub struct TestRun {
     timeline: Timeline,
+    seed: u64,
     faults: FaultSchedule,
+    choices: Choices,
+    deferred_settings: Vec<(Setting, u64)>,
     processes: bool,
     /// The number of responses that the caller has taken.
     taken: usize,
@@ -55,17 +71,67 @@ pub struct TestRun {
     healed_before: u32,
 }
 
+/// The reason that a test cannot go on. Each language adds the advice that names its own API.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum TestError {
+    /// It has asked for something impossible.
+    #[error("{0}")]
+    Invalid(String),
+    /// It waits, but for no call and no timer.
+    #[error(
+        "The test waits for something that no request or sleep of the simulation will finish. It is \
+         either deadlocked or waiting for something outside the simulation"
+    )]
+    Stuck,
+    /// It has run for this long.
+    #[error("The test did not end within {} ms of virtual time. Look for a loop that never ends", .0.as_millis())]
+    TimeLimit(Duration),
+    /// Too many timers have fired.
+    #[error(
+        "The test slept more than 100,000 times, counting its timers. Look for a loop or an interval \
+         that never ends, or sleep for longer"
+    )]
+    Timers,
+    /// The run can record no more.
+    #[error(
+        "The run exceeded its limit of 10,000 requests and faults, or 32 MiB of keys and values. Look \
+         for a loop that never ends, or make the test smaller"
+    )]
+    Full,
+}
+
+/// A failed run in the forms that the dashboard opens. A form is absent if the run is too large.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Recording {
+    /// The fragment of a link.
+    pub fragment: Option<String>,
+    /// The text of a file.
+    pub file: Option<String>,
+    /// The digest of the history.
+    pub digest: String,
+}
+
+impl From<LabError> for TestError {
+    fn from(error: LabError) -> Self {
+        match error {
+            LabError::LogFull => Self::Full,
+            other => Self::Invalid(other.to_string()),
+        }
+    }
+}
+
 impl TestOptions {
     /// Describes `nodes` empty nodes with the store's default quorums. Gossip and anti-entropy run
-    /// only if a fault can lose messages between nodes, because they make idle time slow to simulate.
+    /// only once a fault can lose messages between nodes, because they make idle time slow to simulate.
     #[must_use]
     pub fn new(seed: u64, nodes: u32, faults: Vec<FaultKind>) -> Self {
         let mut spec = ClusterSpec::with_nodes(seed, nodes);
         spec.settings.virtual_nodes = VIRTUAL_NODES;
         let loses_messages =
             |kind: &FaultKind| !matches!(kind, FaultKind::Delay | FaultKind::Disconnect);
+        let mut deferred = REPAIR_SETTINGS.to_vec();
         if faults.iter().any(loses_messages) {
-            spec.settings.chosen.extend(REPAIR_SETTINGS);
+            spec.settings.chosen.extend(deferred.drain(..));
         } else {
             spec.settings.chosen.insert(Setting::Gossip, 0);
         }
@@ -73,7 +139,20 @@ impl TestOptions {
             spec,
             faults,
             processes: false,
+            deferred,
         }
+    }
+
+    /// Applies the test's own settings, which nothing overrides later.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a value is out of range or conflicts with another setting.
+    pub fn configure(&mut self, values: &[(Setting, u64)]) -> Result<(), SettingError> {
+        self.spec.settings = self.spec.settings.with(values)?;
+        self.deferred
+            .retain(|(setting, _)| values.iter().all(|(own, _)| own != setting));
+        Ok(())
     }
 }
 
@@ -85,13 +164,15 @@ impl TestRun {
     /// Fails if the spec is invalid.
     pub fn new(mut options: TestOptions) -> Result<Self, LinkError> {
         options.spec.keys = KeySource::none();
-        let nodes = options.spec.nodes.iter().map(|node| node.id).collect();
-        let faults = FaultSchedule::new(options.spec.seed, options.faults, nodes);
+        let (seed, choices) = (options.spec.seed, Choices::new(&options.spec));
         let keyspace = Arc::new(KeyspaceBuilder::new(0).finish());
         let timeline = Timeline::new(Link::new(options.spec), keyspace);
         Ok(Self {
             timeline: timeline.map_err(LinkError::Cluster)?.without_checkpoints(),
-            faults,
+            seed,
+            faults: FaultSchedule::new(seed, options.faults),
+            choices,
+            deferred_settings: options.deferred,
             processes: options.processes,
             taken: 0,
             healed_before: 0,
@@ -114,7 +195,7 @@ impl TestRun {
         let call = Call {
             client: client.to_owned(),
             operations,
-            transit: self.faults.plan_call(self.timeline.now()),
+            transit: self.faults.plan_call(&self.timeline.run.engine),
             processes: self.processes,
         };
         self.act(Action::Call(Box::new(call)))?;
@@ -131,7 +212,9 @@ impl TestRun {
         let until = until.min(super::protocol::TIME_MAX);
         loop {
             while let Some(fault) = self.faults.pop_due(self.timeline.now()) {
-                self.act(fault)?;
+                if !self.choices.overrides(&fault) {
+                    self.act(fault)?;
+                }
             }
             let response = self.timeline.run.application.response(self.taken);
             if response.is_some() || self.timeline.now() >= until {
@@ -146,7 +229,35 @@ impl TestRun {
         }
     }
 
-    /// Ends the faults, and injects no more. [`is_settled`](Self::is_settled) tells when the cluster
+    /// Returns what the client of an ended call has received for one of its operations.
+    pub(crate) fn outcome(&self, number: u32) -> Result<ApiResult<Success>, Disconnect> {
+        self.timeline.run.application.outcome(number, self.engine())
+    }
+
+    /// Returns the name of the node that [`ChosenFault::Add`] adds next.
+    #[must_use]
+    pub fn next_node(&self) -> NodeName {
+        self.choices.next_node()
+    }
+
+    /// Injects a fault now. No random fault ends it.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the fault is impossible, or the run cannot record it.
+    pub fn inject(&mut self, fault: &ChosenFault) -> Result<(), TestError> {
+        let action = self.choices.choose(fault, &self.timeline.run.engine)?;
+        let settings = std::mem::take(&mut self.deferred_settings);
+        if !settings.is_empty() {
+            self.act(Command::Set(settings).into())?;
+        }
+        self.try_act(action).map_err(|rejection| match rejection {
+            Rejection::Lab(error) => error.into(),
+            Rejection::Engine(refusal) => TestError::Invalid(refusal.reason.to_string()),
+        })
+    }
+
+    /// Ends the faults, and draws no more. [`is_settled`](Self::is_settled) tells when the cluster
     /// has recovered.
     ///
     /// # Errors
@@ -154,19 +265,23 @@ impl TestRun {
     /// Fails with [`LabError::LogFull`] if this cannot be recorded.
     pub fn heal(&mut self) -> Result<(), LabError> {
         self.healed_before = self.timeline.run.application.next_number();
-        if self.faults.stop() {
+        if self.faults.stop() | self.choices.heal() {
             self.act(Fault::Heal.into())?;
         }
         Ok(())
     }
 
-    /// Returns whether the calls made before [`heal`](Self::heal) have ended, the nodes
-    /// consider each other up, and the replicas of every key agree.
+    /// Returns whether the calls made before [`heal`](Self::heal) and the changes of the nodes have ended,
+    /// the nodes serve requests and consider each other up, and the replicas of every key agree.
     #[must_use]
     pub fn is_settled(&self) -> bool {
         let (application, engine) = (&self.timeline.run.application, self.engine());
         let cluster = engine.cluster();
-        let is_up = |id| cluster.nodes().all(|node| node.health(id) == Health::Up);
+        // A node that has just restarted serves no reads until it has checked its disk with its peers.
+        let is_up = |id| {
+            engine.node_health(id).is_up
+                && cluster.nodes().all(|node| node.health(id) == Health::Up)
+        };
         let agrees = |key| {
             engine
                 .reachable_copies(key)
@@ -176,6 +291,7 @@ impl TestRun {
         application
             .oldest_open_call()
             .is_none_or(|call| call >= self.healed_before)
+            && engine.is_settled()
             && !cluster.has_messages_in_flight()
             && cluster
                 .nodes()
@@ -198,15 +314,31 @@ impl TestRun {
         link
     }
 
-    fn act(&mut self, action: Action) -> Result<(), LabError> {
-        // The last place in a link is for the failure.
-        if self.timeline.branch().actions().len() + 1 >= ACTIONS_MAX {
-            return Err(LabError::LogFull);
+    /// Encodes the [link](Self::failure_link) to a run whose test has just failed.
+    #[must_use]
+    pub fn record(&self, operation: Option<u32>, message: &str) -> Recording {
+        let link = self.failure_link(operation, message);
+        let fragment = link.to_fragment().ok();
+        Recording {
+            file: fragment.clone().or_else(|| link.to_file().ok()),
+            fragment,
+            digest: format_digest(self.engine().history().digest()),
         }
-        match self.timeline.act(action) {
+    }
+
+    fn act(&mut self, action: Action) -> Result<(), LabError> {
+        match self.try_act(action) {
             Err(Rejection::Lab(error)) => Err(error),
             // Faults overlap, so one may not apply: a crashed node cannot be paused.
             Ok(()) | Err(Rejection::Engine(_)) => Ok(()),
         }
+    }
+
+    fn try_act(&mut self, action: Action) -> Result<(), Rejection> {
+        // The last place in a link is for the failure.
+        if self.timeline.branch().actions().len() + 1 >= ACTIONS_MAX {
+            return Err(LabError::LogFull.into());
+        }
+        self.timeline.act(action)
     }
 }

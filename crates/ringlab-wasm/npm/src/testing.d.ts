@@ -42,7 +42,11 @@ export interface SimulateOptions {
   directory?: string;
 }
 
-/** One run of a test on a new, empty cluster. Its functions can be destructured. */
+/**
+ * One run of a test on a new, empty cluster, whose nodes are `node-1`, `node-2` and so on. Its functions can be destructured.
+ *
+ * A fault that the test chooses takes effect at once, and lasts until the test ends it. The random `faults` come on top.
+ */
 export interface Simulation {
   readonly seed: number;
   /** Creates a client. The dashboard shows its `name`, which is `client-1`, `client-2` and so on by default. */
@@ -53,9 +57,21 @@ export interface Simulation {
   now(this: void): number;
   /** Gives a number in [0, 1) that depends on the seed. Use it in place of `Math.random`. */
   random(this: void): number;
+  /** Stops nodes. They keep what they had synced to their disks. */
+  crash(this: void, ...nodes: string[]): void;
+  /** Starts crashed nodes from their disks. */
+  restart(this: void, ...nodes: string[]): void;
+  /** Cuts nodes off from the others and from the clients. This replaces any earlier partition, so `partition()` ends it. */
+  partition(this: void, ...nodes: string[]): void;
+  /** Drops the messages from one node to another until `heal`. The other direction still works. */
+  cut(this: void, from: string, to: string): void;
+  /** Begins to add a node, and gives its name. The keys move while the test goes on, and a further change waits for its turn. */
+  addNode(this: void): string;
+  /** Begins to remove nodes. One that is down is declared lost, unless it has the last copy of some keys. */
+  removeNode(this: void, ...nodes: string[]): void;
   /**
-   * Ends the faults for the rest of the run. Then waits, for up to a virtual minute, until earlier
-   * requests have ended, every node is up and the replicas agree. Call it before the final assertions.
+   * Ends the chosen faults, and the random ones for the rest of the run. Then waits, for up to a virtual minute, until earlier
+   * requests and changes of the nodes have ended, every node is up and the replicas agree. Call it before the final assertions.
    */
   heal(this: void): Promise<void>;
 }

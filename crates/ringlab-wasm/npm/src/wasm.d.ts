@@ -85,12 +85,23 @@ declare module '#wasm' {
   }
   export interface Recording { fragment?: string; file?: string; digest: string }
 
+  export type ChosenFault =
+    | 'add' | { remove: string } | { crash: string } | { restart: string } | { partition: string[] } | { cut: string[] };
+
   export class TestRun {
-    constructor(seed: number, nodes: number, faults: string[], processes: boolean, names: string[], values: string[]);
+    constructor(
+      seed: number, nodes: number, faults: string[], processes: boolean, timeLimitMicros: number,
+      names: string[], values: string[],
+    );
     send(client: string, operations: RawOperation[]): number;
-    advance(untilMicros: number): RawResponse | undefined;
-    heal(): void;
-    isSettled(): boolean;
+    abandon(number: number): void;
+    setTimer(delayMicros: number): number;
+    cancelTimer(id: number): void;
+    /** Gives a response, or the id of a timer. */
+    advance(): RawResponse | number;
+    inject(fault: ChosenFault): void;
+    nextNode(): string;
+    heal(): number | undefined;
     now(): number;
     unixMillis(): number;
     random(): number;

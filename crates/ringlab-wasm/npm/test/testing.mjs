@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { mock } from 'node:test';
 import { setTimeout as realSleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
+import { inflateSync } from 'node:zlib';
 
 import { CONTRACT } from '../consumers/client/contract.mjs';
 import { check } from './harness.mjs';
@@ -31,6 +32,7 @@ export function testing(folder) {
   stacks(failure);
   likeTheServer(simulate);
   faults(simulate, ClientError);
+  chosenFaults(simulate, failure);
   time(simulate);
   timers(simulate, failure);
   reports(simulate, failure, folder);
@@ -266,6 +268,51 @@ function faults(simulate, ClientError) {
   });
 }
 
+function chosenFaults(simulate, failure) {
+  check('simulation: a chosen crash or partition lasts until the test ends it', () =>
+    simulate(
+      async ({ connect, crash, restart, partition, heal }) => {
+        const db = connect({ retries: 0 });
+        await db.put('stock', '7');
+        crash('node-1');
+        partition('node-2');
+        await assert.rejects(db.get('stock'), { code: 'quorum_unreachable' });
+        restart('node-1');
+        await heal();
+        assert.equal((await db.get('stock', { r: 3 })).text(), '7');
+      },
+      { nodes: 3, seeds: 3 },
+    ),
+  );
+
+  check('simulation: the link of a failure has the chosen faults', async () => {
+    const { link } = await failure(async (sim) => {
+      assert.equal(sim.addNode(), 'node-6');
+      sim.removeNode('node-1');
+      sim.cut('node-2', 'node-3');
+      await sim.heal();
+      sim.crash('node-1');
+    });
+    const [version, packed] = link.split('#')[1].split('.');
+    const { actions } = JSON.parse(inflateSync(Buffer.from(packed, 'base64url')));
+    const [, add, remove, cut, , { Fail }] = actions.map(({ action }) => action);
+    assert.equal(version, 'v11');
+    assert.deepEqual([add.Command.Add[0].name, remove.Command.Remove, cut.Cut], ['node-6', [1], [2, 3]]);
+    assert.match(Fail.message, /no node named "node-1"; the nodes are node-2, .*node-6/);
+  });
+
+  check('simulation: a fault with the wrong arguments is refused', () =>
+    simulate(
+      ({ crash, partition, cut, addNode }) => {
+        for (const call of [crash, () => partition(['node-1']), () => cut('node-1'), () => addNode('extra')]) {
+          assert.throws(call, { code: 'BAD_ARGUMENT' });
+        }
+      },
+      { seeds: 1 },
+    ),
+  );
+}
+
 function time(simulate) {
   check('simulation: sleep and expiry use virtual time, also under fake timers', async () => {
     mock.timers.enable();
@@ -478,7 +525,7 @@ function misuse(simulate, failure, folder) {
     for (;;) await step().catch(() => {});
   };
   for (const [name, code, message, test, options] of [
-    ['a real timer', 'outside_simulation', /waits for a promise/, () => realSleep(1)],
+    ['a real timer', 'outside_simulation', /waits for something/, () => realSleep(1)],
     ['a deadlock', 'outside_simulation', /deadlocked/, () => new Promise(() => {})],
     [
       'a real task beside virtual ones',

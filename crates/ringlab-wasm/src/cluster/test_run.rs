@@ -1,10 +1,8 @@
 //! Bindings for one run of an application's test. Times are simulated microseconds.
 
-use ringlab_core::time::Instant;
-use ringlab_sim::internal::lab::protocol::{LabError, format_digest};
-use ringlab_sim::internal::lab::test_run::{self, TestOptions};
-use ringlab_sim::internal::world::random::SimRng;
-use serde::Serialize;
+use std::time::Duration;
+
+use ringlab_sim::internal::lab::test_run::{self, Scheduler, TestError, TestOptions};
 use wasm_bindgen::prelude::*;
 
 use super::{options, refused, to_js};
@@ -13,19 +11,7 @@ use crate::errors::error;
 /// A simulated server whose faults are drawn from a seed.
 #[wasm_bindgen]
 #[derive(Debug)]
-pub struct TestRun {
-    run: test_run::TestRun,
-    /// The application's random numbers, which do not disturb those of the simulation.
-    rng: SimRng,
-}
-
-/// A failed run in the forms that the dashboard opens. A form is absent if the run is too large.
-#[derive(Serialize)]
-struct Recording {
-    fragment: Option<String>,
-    file: Option<String>,
-    digest: String,
-}
+pub struct TestRun(Scheduler);
 
 #[wasm_bindgen]
 impl TestRun {
@@ -41,22 +27,18 @@ impl TestRun {
         nodes: u32,
         faults: JsValue,
         processes: bool,
+        time_limit: f64,
         names: Vec<String>,
         values: Vec<String>,
     ) -> Result<Self, JsValue> {
         let faults = serde_wasm_bindgen::from_value(faults)?;
         let mut options = TestOptions::new(seed.into(), nodes, faults);
-        let settings = options
-            .spec
-            .settings
-            .with(&options::settings(&names, &values)?);
-        options.spec.settings = settings.map_err(|cause| refused::setting(&cause))?;
+        let configured = options.configure(&options::settings(&names, &values)?);
+        configured.map_err(|cause| refused::setting(&cause))?;
         options.processes = processes;
         let run = test_run::TestRun::new(options);
-        Ok(Self {
-            run: run.map_err(|cause| error("BAD_OPTION", &cause.to_string()))?,
-            rng: SimRng::new(!u64::from(seed)),
-        })
+        let run = run.map_err(|cause| error("BAD_OPTION", &cause.to_string()))?;
+        Ok(Self(Scheduler::new(run, micros(time_limit))))
     }
 
     /// Sends a list of operations, and returns the number that the response will have.
@@ -66,50 +48,77 @@ impl TestRun {
     /// Fails if the call is invalid, or with `FULL` if the run cannot record it.
     pub fn send(&mut self, client: &str, operations: JsValue) -> Result<u32, JsValue> {
         let operations = serde_wasm_bindgen::from_value(operations)?;
-        self.run.send(client, operations).map_err(lab_error)
+        self.0.send(client, operations).map_err(test_error)
     }
 
-    /// Runs until a response arrives and returns it, or else until `until`.
+    /// Stops waiting for a response.
+    pub fn abandon(&mut self, number: u32) {
+        self.0.abandon(number);
+    }
+
+    /// Sets a timer, and returns its id.
+    #[wasm_bindgen(js_name = setTimer)]
+    pub fn set_timer(&mut self, delay: f64) -> f64 {
+        self.0.set_timer(micros(delay)) as f64
+    }
+
+    /// Cancels a timer.
+    #[wasm_bindgen(js_name = cancelTimer)]
+    pub fn cancel_timer(&mut self, id: f64) {
+        self.0.cancel_timer(id as u64);
+    }
+
+    /// Runs until a response arrives or a timer fires, and returns the response or the timer's id.
     ///
     /// # Errors
     ///
-    /// Fails with `FULL` if the run cannot record a fault.
-    pub fn advance(&mut self, until: f64) -> Result<JsValue, JsValue> {
-        to_js(&self.run.advance(Instant(until as u64)).map_err(lab_error)?)
+    /// Fails with `STUCK` if nothing is awaited, and with `TIME_LIMIT` or `FULL` at a limit.
+    pub fn advance(&mut self) -> Result<JsValue, JsValue> {
+        to_js(&self.0.advance().map_err(test_error)?)
     }
 
-    /// Ends the faults, and injects no more.
+    /// Injects a fault that the test has chosen.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the fault is impossible, or with `FULL` if the run cannot record it.
+    pub fn inject(&mut self, fault: JsValue) -> Result<(), JsValue> {
+        let fault = serde_wasm_bindgen::from_value(fault)?;
+        self.0.run.inject(&fault).map_err(test_error)
+    }
+
+    /// Returns the name of the next node to add.
+    #[must_use]
+    #[wasm_bindgen(js_name = nextNode)]
+    pub fn next_node(&self) -> String {
+        self.0.run.next_node().to_string()
+    }
+
+    /// Ends the faults. Unless the cluster has recovered, returns a timer that fires when it has.
     ///
     /// # Errors
     ///
     /// Fails with `FULL` if the run cannot record this.
-    pub fn heal(&mut self) -> Result<(), JsValue> {
-        self.run.heal().map_err(lab_error)
-    }
-
-    /// Returns whether the cluster has recovered since [`heal`](Self::heal).
-    #[must_use]
-    #[wasm_bindgen(js_name = isSettled)]
-    pub fn is_settled(&self) -> bool {
-        self.run.is_settled()
+    pub fn heal(&mut self) -> Result<Option<f64>, JsValue> {
+        Ok(self.0.heal().map_err(test_error)?.map(|id| id as f64))
     }
 
     /// Returns the simulated time.
     #[must_use]
     pub fn now(&self) -> f64 {
-        self.run.engine().now().0 as f64
+        self.0.run.engine().now().0 as f64
     }
 
     /// Returns the time of the cluster's wall clock, in Unix milliseconds.
     #[must_use]
     #[wasm_bindgen(js_name = unixMillis)]
     pub fn unix_millis(&self) -> f64 {
-        self.run.engine().unix_millis() as f64
+        self.0.run.engine().unix_millis() as f64
     }
 
     /// Returns a number in [0, 1).
     pub fn random(&mut self) -> f64 {
-        f64::from(self.rng.up_to(u32::MAX)) / (f64::from(u32::MAX) + 1.0)
+        self.0.random()
     }
 
     /// Encodes the run so far as one that failed at `operation`.
@@ -118,21 +127,20 @@ impl TestRun {
     ///
     /// Fails if the result cannot be converted to a JavaScript object.
     pub fn record(&self, operation: Option<u32>, message: &str) -> Result<JsValue, JsValue> {
-        let link = self.run.failure_link(operation, message);
-        let fragment = link.to_fragment().ok();
-        to_js(&Recording {
-            file: fragment.clone().or_else(|| link.to_file().ok()),
-            fragment,
-            digest: format_digest(self.run.engine().history().digest()),
-        })
+        to_js(&self.0.run.record(operation, message))
     }
 }
 
-fn lab_error(cause: LabError) -> JsValue {
-    let code = if cause == LabError::LogFull {
-        "FULL"
-    } else {
-        "BAD_ARGUMENT"
+fn micros(micros: f64) -> Duration {
+    Duration::from_micros(micros as u64)
+}
+
+fn test_error(cause: TestError) -> JsValue {
+    let code = match cause {
+        TestError::Invalid(_) => "BAD_ARGUMENT",
+        TestError::Stuck => "STUCK",
+        TestError::TimeLimit(_) => "TIME_LIMIT",
+        TestError::Timers | TestError::Full => "FULL",
     };
     error(code, &cause.to_string())
 }

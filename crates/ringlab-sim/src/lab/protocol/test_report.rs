@@ -1,4 +1,4 @@
-//! The report in the dashboard's Test tab: the reads and writes of some keys in a `ringlab/testing` run.
+//! The report in the dashboard's Test tab: the reads and writes of some keys in a run of `simulate`.
 
 use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};

@@ -30,7 +30,8 @@ use ringlab_core::store::model::version::{ClusterId, Siblings};
 use ringlab_core::store::{Client, Event, Next, Outcome, Request, RequestId, Sequencer};
 use ringlab_core::time::Instant;
 
-use self::history::{History, Success};
+use self::history::History;
+pub(crate) use self::history::Success;
 use self::watches::Poll;
 use super::metrics::Metrics;
 use super::tracer::Tracer;
@@ -142,6 +143,23 @@ impl Application {
             disconnect,
             results: outcomes.map(encoding::encode).collect(),
         })
+    }
+
+    /// Returns what the client of an ended call has received for one operation, with deadlines in Unix time.
+    pub(crate) fn outcome(
+        &self,
+        number: u32,
+        engine: &Engine,
+    ) -> Result<ApiResult<Success>, Disconnect> {
+        let entry = self.history.entry(number);
+        if let Some(disconnect) = entry.call.transit.disconnect {
+            return Err(disconnect);
+        }
+        let outcome = entry
+            .outcome
+            .clone()
+            .expect("a call ends after its operations");
+        Ok(outcome.map(|success| encoding::to_unix_time(success, engine)))
     }
 
     pub(super) fn memory_bytes(&self) -> u64 {

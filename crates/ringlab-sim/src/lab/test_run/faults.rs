@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use ringlab_core::internal::sorted;
 use ringlab_core::internal::sorted::SortedMap;
-use ringlab_core::ring::NodeId;
 use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
+use crate::engine::Engine;
 use crate::engine::protocol::Fault;
 use crate::lab::protocol::{Action, Disconnect, Transit};
 use crate::world::random::SimRng;
@@ -31,7 +31,7 @@ const BURST_MAX: u32 = 4;
 const CALM: Duration = Duration::from_secs(3);
 const LOSS_PERCENT: [u32; 3] = [5, 15, 40];
 
-/// A kind of fault that a test run may inject.
+/// A kind of fault that strikes at random while requests are in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
@@ -44,15 +44,25 @@ pub enum FaultKind {
     Partition,
     /// A node that crashes and restarts from its disk.
     Crash,
-    /// Failed connections between clients and the server. See [`Disconnect`].
+    /// A client's connection that is refused, or breaks before or after the server has the request.
     Disconnect,
+}
+
+impl FaultKind {
+    /// Every kind.
+    pub const ALL: [Self; 5] = [
+        Self::Delay,
+        Self::Loss,
+        Self::Partition,
+        Self::Crash,
+        Self::Disconnect,
+    ];
 }
 
 #[derive(Debug)]
 pub(super) struct FaultSchedule {
     rng: SimRng,
     kinds: Vec<FaultKind>,
-    nodes: Vec<NodeId>,
     latency_micros: u32,
     calls_per_fault: u32,
     /// The outages that the current burst may still have.
@@ -63,7 +73,7 @@ pub(super) struct FaultSchedule {
 }
 
 impl FaultSchedule {
-    pub(super) fn new(seed: u64, mut kinds: Vec<FaultKind>, nodes: Vec<NodeId>) -> Self {
+    pub(super) fn new(seed: u64, mut kinds: Vec<FaultKind>) -> Self {
         // The cluster and the background traffic use `seed` and `!seed`.
         let mut rng = SimRng::new(seed.rotate_left(32) ^ 1);
         sorted::sort(&mut kinds);
@@ -75,13 +85,13 @@ impl FaultSchedule {
             calm_until: Instant::ZERO,
             rng,
             kinds,
-            nodes,
             planned: SortedMap::new(),
         }
     }
 
-    /// Decides the transit of a call that is sent at `now`, and plans the faults that it meets.
-    pub(super) fn plan_call(&mut self, now: Instant) -> Transit {
+    /// Decides the transit of a call that is sent now, and plans the faults that it meets.
+    pub(super) fn plan_call(&mut self, engine: &Engine) -> Transit {
+        let now = engine.now();
         let mut transit = Transit {
             request_micros: self.latency(),
             response_micros: self.latency(),
@@ -102,9 +112,9 @@ impl FaultSchedule {
             } else if self.planned.keys().any(|&(_, active)| active == kind) {
                 continue;
             } else if kind == FaultKind::Delay {
-                self.plan_fault(kind, arrival);
+                self.plan_fault(kind, arrival, engine);
             } else if now >= self.calm_until {
-                self.plan_fault(kind, arrival);
+                self.plan_fault(kind, arrival, engine);
                 self.count_outage();
             }
         }
@@ -154,8 +164,9 @@ impl FaultSchedule {
     }
 
     /// Plans a fault that starts within the few milliseconds that the cluster spends on a request.
-    fn plan_fault(&mut self, kind: FaultKind, arrival: Instant) {
-        let node = choose(&self.nodes, &mut self.rng);
+    fn plan_fault(&mut self, kind: FaultKind, arrival: Instant, engine: &Engine) {
+        let nodes = Vec::from_iter(engine.nodes().map(|node| node.id));
+        let node = choose(&nodes, &mut self.rng);
         let (start, end, longest): (Action, Action, _) = match kind {
             FaultKind::Delay if self.rng.up_to(1) == 0 => (
                 Fault::Pause(node).into(),
@@ -175,7 +186,7 @@ impl FaultSchedule {
                 )
             }
             FaultKind::Partition => {
-                let mut isolated = vec![node, choose(&self.nodes, &mut self.rng)];
+                let mut isolated = vec![node, choose(&nodes, &mut self.rng)];
                 isolated.dedup();
                 (
                     Fault::Partition(isolated).into(),

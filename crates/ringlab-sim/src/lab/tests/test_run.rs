@@ -6,14 +6,6 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 use crate::lab::test_run::{FaultKind, TestOptions, TestRun};
 
-const ALL_FAULTS: [FaultKind; 5] = [
-    FaultKind::Delay,
-    FaultKind::Loss,
-    FaultKind::Partition,
-    FaultKind::Crash,
-    FaultKind::Disconnect,
-];
-
 fn start_run(seed: u64, faults: &[FaultKind]) -> TestRun {
     TestRun::new(TestOptions::new(seed, 5, faults.to_vec())).unwrap()
 }
@@ -57,7 +49,7 @@ fn report(lab: &mut Lab) -> TestReport {
 fn a_link_replays_the_same_responses_even_after_rewinding() {
     let mut failures = 0;
     for seed in 0..10 {
-        let mut run = start_run(seed, &ALL_FAULTS);
+        let mut run = start_run(seed, &FaultKind::ALL);
         let mut responses = Vec::new();
         for round in 0..60 {
             let conditional = Operation {

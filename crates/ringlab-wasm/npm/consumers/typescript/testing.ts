@@ -7,9 +7,10 @@ export async function failingSeed(faults: Fault[]): Promise<number | undefined> 
   // @ts-expect-error: there is no such fault.
   await simulate(() => {}, { faults: ['fire'] });
   try {
-    await simulate(async ({ connect, sleep, heal }) => {
+    await simulate(async ({ connect, sleep, heal, cut, addNode }) => {
       const db: Client = connect({ name: 'phone', retries: 0 });
       await Promise.all([db.put('key', 'value'), sleep(10)]);
+      cut('node-1', addNode());
       await heal();
     }, { faults, settings: { r: 1 } });
     return undefined;

@@ -1,40 +1,29 @@
 // Runs a test in virtual time. Each turn delivers one response or timer and lets the test's promises run
 // until all of them wait again. Only then does the clock move, so real time never decides an order.
+// The wasm decides which event is next, and enforces the limits of a run.
 
 import { RingError, attempt } from '../errors.mjs';
 import { intercept } from './globals.mjs';
 import { inAdjacentTasks } from '../host.mjs';
 
-/** @import { RawOperation, RawResponse, TestRun } from '#wasm' */
+/** @import { ChosenFault, RawOperation, RawResponse, TestRun } from '#wasm' */
 /** @import { Interceptor } from './globals.mjs' */
 
 /**
  * Why a run failed.
  * @typedef {{ code: 'test_failed', cause: unknown }
  *   | { code: 'outside_simulation' | 'limit_exceeded', reason: string }} Failure
- * @typedef {{ at: number, fire: () => void }} Timer
  */
-
-/** Ends a loop that sleeps without a request. The cluster limits the number of requests. */
-const TIMERS_FIRED_MAX = 100_000;
 
 const ADVICE =
   "Wait with the simulation's sleep(), or with the global timers under the option `virtualTimers`, " +
   'and do file and network I/O before simulate()';
-const STUCK =
-  'The test waits for a promise that no request or sleep of the simulation will settle. ' +
-  `It is either deadlocked or waiting for something outside the simulation. ${ADVICE}`;
 const OUTSIDE = `The test was resumed by something outside the simulation, which a seed cannot replay. ${ADVICE}`;
-const FULL =
-  'The run exceeded its limit of 10,000 requests and faults, or 32 MiB of keys and values. ' +
-  'Look for a loop that never ends, or make the test smaller';
 
 export class Scheduler {
   #cluster;
-  #timeLimit;
-  /** @type {Timer[]} Latest first. Timers with the same time fire in the order they were set. */
-  #timers = [];
-  #timersFired = 0;
+  /** @type {Map<number, () => void>} */
+  #timers = new Map();
   /** @type {Map<number, (response: RawResponse) => void>} */
   #awaited = new Map();
   #isInTurn = false;
@@ -46,11 +35,10 @@ export class Scheduler {
 
   /**
    * @param {TestRun} cluster
-   * @param {{ timeLimit: number, startTime: number }} times In milliseconds. `now` counts from `startTime`.
+   * @param {number} startTime The milliseconds from which `now` counts.
    */
-  constructor(cluster, { timeLimit, startTime }) {
+  constructor(cluster, startTime) {
     this.#cluster = cluster;
-    this.#timeLimit = timeLimit;
     this.startTime = startTime;
   }
 
@@ -98,9 +86,19 @@ export class Scheduler {
     return this.startTime + Math.floor(this.use((cluster) => cluster.now()) / 1000);
   }
 
-  /** Ends the faults. */
-  heal() {
-    this.#guard(() => this.use((cluster) => cluster.heal()));
+  /** @param {ChosenFault} fault */
+  inject(fault) {
+    this.#guard(() => this.use((cluster) => cluster.inject(fault)));
+  }
+
+  /**
+   * Ends the faults, and calls `onRecovery` once the cluster has recovered.
+   * @param {() => void} onRecovery
+   */
+  heal(onRecovery) {
+    const id = this.#guard(() => this.use((cluster) => cluster.heal()));
+    if (id !== undefined) this.#timers.set(id, onRecovery);
+    else if (!this.#failure) onRecovery();
   }
 
   /**
@@ -110,12 +108,10 @@ export class Scheduler {
    */
   setTimer(ms, fire) {
     if (this.#failure) return () => {};
-    const timer = { at: this.use((cluster) => cluster.now()) + Math.ceil(ms * 1000), fire };
-    const earlier = this.#timers.findIndex(({ at }) => at <= timer.at);
-    this.#timers.splice(earlier < 0 ? this.#timers.length : earlier, 0, timer);
+    const id = this.use((cluster) => cluster.setTimer(Math.ceil(ms * 1000)));
+    this.#timers.set(id, fire);
     return () => {
-      const index = this.#timers.lastIndexOf(timer);
-      if (index >= 0) this.#timers.splice(index, 1);
+      if (this.#timers.delete(id) && !this.#isClosed) this.#cluster.cancelTimer(id);
     };
   }
 
@@ -140,7 +136,7 @@ export class Scheduler {
    * @param {number} number
    */
   abandon(number) {
-    this.#awaited.delete(number);
+    if (this.#awaited.delete(number) && !this.#isClosed) this.#cluster.abandon(number);
   }
 
   /** Fails the run if the test is running outside a turn. Returns whether the run goes on. */
@@ -177,34 +173,21 @@ export class Scheduler {
     });
   }
 
-  /** Advances the clock to the next event that the test waits for, or ends the run if there is none. */
+  /** Advances the clock to the next event that the test waits for, and gives the function that delivers it. */
   #nextEvent() {
-    const limit = this.#timeLimit * 1000;
-    const timer = this.#timers.at(-1);
-    const timerAt = timer?.at ?? Infinity;
-    if (this.#awaited.size === 0 && !timer) return this.#end({ code: 'outside_simulation', reason: STUCK });
-    while (this.#awaited.size > 0 || timerAt <= limit) {
-      const response = this.#cluster.advance(Math.min(timerAt, limit));
-      if (!response) break;
-      const deliver = this.#awaited.get(response.number);
-      this.#awaited.delete(response.number);
-      if (deliver) return () => deliver(response);
+    const event = this.#cluster.advance();
+    if (typeof event === 'number') {
+      const fire = this.#timers.get(event);
+      this.#timers.delete(event);
+      return fire;
     }
-    if (timerAt > limit) {
-      const reason = `The test did not end within ${this.#timeLimit} ms of virtual time. Look for a loop that never ends, or raise \`timeLimit\``;
-      return this.#end({ code: 'limit_exceeded', reason });
-    }
-    this.#timersFired += 1;
-    if (this.#timersFired > TIMERS_FIRED_MAX) {
-      const reason =
-        'The test slept more than 100,000 times, counting its timers. Look for a loop or an interval that never ends, or sleep for longer';
-      return this.#end({ code: 'limit_exceeded', reason });
-    }
-    return this.#timers.pop()?.fire;
+    const deliver = this.#awaited.get(event.number);
+    this.#awaited.delete(event.number);
+    return () => deliver?.(event);
   }
 
   /**
-   * Calls into the wasm, and ends the run if its log is full.
+   * Calls into the wasm, and ends the run if that says it cannot go on.
    * @template T
    * @param {() => T} action
    */
@@ -212,8 +195,18 @@ export class Scheduler {
     try {
       return attempt(action);
     } catch (error) {
-      if (!(error instanceof RingError && error.code === 'FULL')) throw error;
-      return this.#end({ code: 'limit_exceeded', reason: FULL });
+      if (!(error instanceof RingError)) throw error;
+      // The first two codes never reach the test, so the declarations leave them out.
+      switch (/** @type {string} */ (error.code)) {
+        case 'STUCK':
+          return this.#end({ code: 'outside_simulation', reason: `${error.message}. ${ADVICE}` });
+        case 'TIME_LIMIT':
+          return this.#end({ code: 'limit_exceeded', reason: `${error.message}, or raise \`timeLimit\`` });
+        case 'FULL':
+          return this.#end({ code: 'limit_exceeded', reason: error.message });
+        default:
+          throw error;
+      }
     }
   }
 

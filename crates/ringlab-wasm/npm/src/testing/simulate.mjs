@@ -7,6 +7,7 @@ import { ClientError, invalidArgument } from '../client/errors.mjs';
 import { encoder } from '../client/text.mjs';
 import { attempt, wrong } from '../errors.mjs';
 import { ready } from '../instance.mjs';
+import { chosenFaults } from './faults.mjs';
 import { describe, simulationError } from './failure.mjs';
 import { parseOptions } from './options.mjs';
 import { Scheduler } from './scheduler.mjs';
@@ -19,8 +20,6 @@ import { SimulatedTransport } from './transport.mjs';
 /** @import { RealTimeUses } from './timers.mjs' */
 
 const NAME_BYTES_MAX = 64;
-const SETTLE_POLL_MS = 100;
-const SETTLE_MAX_MS = 60_000;
 
 /** @type {typeof api.simulate} */
 export async function simulate(test, given) {
@@ -49,9 +48,9 @@ export async function simulate(test, given) {
  * @param {Options} options
  */
 async function runSeed(test, seed, { nodes, faults, processes, settings, virtualTimers, timeLimit }) {
-  const cluster = attempt(() => new TestRun(seed, nodes, faults, processes, ...settings));
+  const cluster = attempt(() => new TestRun(seed, nodes, faults, processes, timeLimit * 1000, ...settings));
   try {
-    const scheduler = new Scheduler(cluster, { timeLimit, startTime: virtualTimers ? cluster.unixMillis() : 0 });
+    const scheduler = new Scheduler(cluster, virtualTimers ? cluster.unixMillis() : 0);
     /** @type {number | undefined} */
     let latest;
     /** @type {Map<string, number>} The latest operation that failed with each code. */
@@ -116,15 +115,7 @@ function createSimulation(scheduler, seed, onRequestEnd) {
       }
       return new Client(new SimulatedTransport(scheduler, name, onRequestEnd), options);
     },
-    async heal() {
-      scheduler.heal();
-      for (
-        let waited = 0;
-        waited < SETTLE_MAX_MS && !scheduler.use((cluster) => cluster.isSettled());
-        waited += SETTLE_POLL_MS
-      ) {
-        await sleep(SETTLE_POLL_MS);
-      }
-    },
+    ...chosenFaults(scheduler),
+    heal: () => new Promise((resolve) => scheduler.heal(resolve)),
   };
 }

@@ -7,7 +7,6 @@ use ringlab_core::internal::api;
 use ringlab_core::internal::api::{ApiResult, Arguments, Entry, Object, Quorum};
 use ringlab_core::internal::protocol::RequestKind;
 use ringlab_core::store::ApiError;
-use ringlab_core::time::Instant;
 
 use super::history::Success;
 use crate::engine::Engine;
@@ -27,7 +26,7 @@ pub(super) fn decode(operation: &Operation, engine: &Engine) -> ApiResult<api::O
         arguments.content_type.clone_from(&operation.content_type);
     }
     arguments.ttl = operation.ttl;
-    let to_unix = |deadline: u64| deadline.saturating_add(start_millis(engine));
+    let to_unix = |deadline: u64| deadline.saturating_add(engine.start_millis());
     arguments.expires_at_ms = operation.expires_at_ms.map(to_unix);
     arguments.context.clone_from(&operation.context);
     arguments.if_match.clone_from(&operation.if_match);
@@ -38,8 +37,27 @@ pub(super) fn decode(operation: &Operation, engine: &Engine) -> ApiResult<api::O
 pub(super) fn to_simulated_time(objects: &mut [Object], engine: &Engine) {
     let objects = objects.iter_mut();
     for deadline in objects.filter_map(|object| object.expires_at.as_mut()) {
-        *deadline = deadline.saturating_sub(start_millis(engine));
+        *deadline = deadline.saturating_sub(engine.start_millis());
     }
+}
+
+pub(super) fn to_unix_time(mut success: Success, engine: &Engine) -> Success {
+    let shift = |objects: &mut [Object]| {
+        for deadline in objects
+            .iter_mut()
+            .filter_map(|object| object.expires_at.as_mut())
+        {
+            *deadline += engine.start_millis();
+        }
+    };
+    match &mut success {
+        Success::Record(_, reply) => shift(&mut reply.objects),
+        Success::Page(entries, _) => entries
+            .iter_mut()
+            .for_each(|entry| shift(&mut entry.objects)),
+        Success::Unchanged => {}
+    }
+    success
 }
 
 pub(super) fn encode(outcome: &ApiResult<Success>) -> OperationResult {
@@ -96,9 +114,4 @@ fn encode_sibling(object: &Object) -> Sibling {
         content_type: object.content_type_or_default().to_owned(),
         expires_at_ms: object.expires_at,
     }
-}
-
-/// Returns the Unix time at which the simulation started.
-pub(super) fn start_millis(engine: &Engine) -> u64 {
-    engine.unix_millis() - engine.now().since(Instant::ZERO).as_millis() as u64
 }

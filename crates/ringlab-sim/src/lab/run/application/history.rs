@@ -50,7 +50,7 @@ pub(super) struct Entry {
 
 /// What a successful operation found or stored.
 #[derive(Clone, Debug)]
-pub(super) enum Success {
+pub(crate) enum Success {
     Record(Siblings, Reply),
     /// Keys, and the cursor of the next page.
     Page(Vec<api::Entry>, Option<String>),

@@ -4,7 +4,7 @@ use ringlab_core::internal::sorted;
 use ringlab_core::time::Instant;
 
 use super::Application;
-use super::encoding::{encode_error, start_millis};
+use super::encoding::encode_error;
 use super::history::{KeyHistory, Success};
 use crate::engine::Engine;
 use crate::lab::protocol::{
@@ -110,7 +110,7 @@ impl Application {
                 Some((shorten_to(bytes, CHARS_MAX), writer))
             });
         let expires_at = entry.deadline.map(|deadline| {
-            let millis = deadline.saturating_sub(start_millis(engine));
+            let millis = deadline.saturating_sub(engine.start_millis());
             Instant(millis.saturating_mul(1_000))
         });
         OperationSummary {
