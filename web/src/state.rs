@@ -56,7 +56,7 @@ pub enum Panel {
     Keys,
     /// The store's settings.
     Settings,
-    /// The requests of an application's test. Only a run from `ringlab/testing` has this tab.
+    /// The requests of an application's test. Only a run from `simulate` has this tab.
     Test,
 }
 

@@ -8,5 +8,6 @@ mod classes;
 mod manual;
 mod same_history;
 #[cfg(target_arch = "wasm32")]
+mod simulate;
 mod store;
 mod stories;

@@ -39,7 +39,7 @@ const CRATES: &[(&str, &[&str])] = &[
     (
         "crates/ringlab-sim/src/",
         &[
-            "world", "spec", "dataset", "engine", "lab", "scenario", "internal",
+            "world", "spec", "dataset", "engine", "lab", "simulate", "scenario", "internal",
         ],
     ),
     // The empty path stands for all other modules.

@@ -34,8 +34,17 @@ const INTERNAL: &[(&str, &[&str])] = &[
 /// Platform-specific dependencies, with the crates that may use them.
 const PLATFORM: &[(&[&str], &[&str])] = &[
     (
+        &["wasm-bindgen"],
         &[
-            "wasm-bindgen",
+            "ringlab-sim",
+            "ringlab-wasm",
+            "ringlab-web",
+            "ringlab-workers",
+            "ringlab-yew-app",
+        ],
+    ),
+    (
+        &[
             "wasm-bindgen-futures",
             "js-sys",
             "web-sys",

@@ -1,4 +1,4 @@
-//! The Test tab: why a test from `ringlab/testing` failed, and what its clients did to its keys.
+//! The Test tab: why a test under `simulate` failed, and what its clients did to its keys.
 
 mod text;
 
@@ -93,7 +93,7 @@ pub(super) fn Test(PanelProps { state, .. }: &PanelProps) -> Html {
         <>
             if report.has_diverged {
                 <Notice tone={Tone::Warn}>
-                    { "This replay differs from the test's run. Open the link in a dashboard of the same release as the npm package." }
+                    { "This replay differs from the test's run. Open the link in a dashboard of the release that ran the test." }
                 </Notice>
             }
             if let Some(failure) = &report.failure {

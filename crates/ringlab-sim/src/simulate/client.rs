@@ -1,0 +1,207 @@
+//! Carries the calls of [`Store`] to the simulated server, which applies all of the store's rules.
+
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use ringlab_core::internal::api::{self, ApiResult, Listing, Precondition, Quorum, Reply, Write};
+use ringlab_core::internal::kv::system_time;
+use ringlab_core::kv::{
+    Code, Count, IncrementOptions, ListOptions, Page, ReadOptions, Result, Store, TouchOptions,
+    Versions, WriteOptions, Written,
+};
+use ringlab_core::store::ApiError;
+
+use super::Simulation;
+use super::executor::Event;
+use crate::lab::protocol::{Disconnect, Operation, OperationKind};
+use crate::lab::test_run::Success;
+
+/// A client of a simulated cluster. Its methods are those of [`Store`].
+///
+/// It sends each request once, so the application sees every failure. A connection that is refused or
+/// [breaks](crate::FaultKind::Disconnect) gives [`Code::Unavailable`].
+#[derive(Clone, Debug)]
+pub struct Client {
+    sim: Simulation,
+    name: Arc<str>,
+}
+
+impl Client {
+    pub(super) fn new(sim: Simulation, name: &str) -> Self {
+        let name = name.into();
+        Self { sim, name }
+    }
+
+    async fn call(&self, operation: ApiResult<Operation>) -> Result<Success> {
+        let run = self.sim.run;
+        if operation.is_err() {
+            // A loop that repeats an invalid call must reach a limit too.
+            self.sim.sleep(Duration::ZERO).await;
+        }
+        let mut operation = operation?;
+        let is_write = operation.op.is_write();
+        let sent = run.with(|state| {
+            if let Some(deadline) = &mut operation.expires_at_ms {
+                *deadline = deadline.saturating_sub(state.engine().start_millis());
+            }
+            state.scheduler.send(&self.name, vec![operation])
+        });
+        let number = run.or_halt(sent).await;
+        run.wait(Event::Response(number)).await;
+        run.with(|state| {
+            let outcome = state.scheduler.run.outcome(number);
+            let result = outcome.unwrap_or_else(|how| Err(disconnected(how, is_write)));
+            let result: Result<_> = result.map_err(Into::into);
+            result.inspect_err(|error| state.errors.push((number, error.clone())))
+        })
+    }
+
+    async fn reply(&self, operation: ApiResult<Operation>) -> Result<Reply> {
+        match self.call(operation).await? {
+            Success::Record(_, reply) => Ok(reply),
+            other => unreachable!("an operation on a key gave {other:?}"),
+        }
+    }
+}
+
+impl Store for Client {
+    async fn read_with(
+        &self,
+        key: impl AsRef<[u8]> + Send,
+        options: ReadOptions,
+    ) -> Result<Versions> {
+        let operation = options.into_operation(key.as_ref());
+        Ok(self.reply(operation.map(encode)).await?.into())
+    }
+
+    async fn put_with(
+        &self,
+        key: impl AsRef<[u8]> + Send,
+        value: impl AsRef<[u8]> + Send,
+        options: WriteOptions,
+    ) -> Result<Written> {
+        let operation = options.into_operation(key.as_ref(), Some(value.as_ref()));
+        Ok(self.reply(operation.map(encode)).await?.into())
+    }
+
+    async fn delete_with(
+        &self,
+        key: impl AsRef<[u8]> + Send,
+        options: WriteOptions,
+    ) -> Result<Written> {
+        let operation = options.into_operation(key.as_ref(), None);
+        Ok(self.reply(operation.map(encode)).await?.into())
+    }
+
+    async fn list_page(&self, options: ListOptions) -> Result<Page> {
+        match self
+            .call(options.into_listing().map(encode_listing))
+            .await?
+        {
+            Success::Page(entries, cursor) => Ok(Page::new(entries, cursor)),
+            other => unreachable!("a listing gave {other:?}"),
+        }
+    }
+
+    async fn increment_with(
+        &self,
+        key: impl AsRef<[u8]> + Send,
+        by: i64,
+        options: IncrementOptions,
+    ) -> Result<Count> {
+        let increment = options.into_increment(key.as_ref(), by);
+        let operation = increment.map(|increment| Operation {
+            by: Some(by),
+            ttl: increment.ttl.map(|ttl| ttl.as_secs()),
+            ..operation(OperationKind::Increment, key.as_ref(), increment.quorum)
+        });
+        let counter = self.reply(operation).await?.objects.remove(0);
+        let value = String::from_utf8_lossy(&counter.bytes).parse();
+        Ok(Count::new(
+            value.expect("a counter is a decimal integer"),
+            counter.expires_at,
+        ))
+    }
+
+    async fn touch_with(
+        &self,
+        key: impl AsRef<[u8]> + Send,
+        ttl: Duration,
+        options: TouchOptions,
+    ) -> Result<Option<SystemTime>> {
+        let operation = options
+            .into_touch(key.as_ref(), ttl)
+            .map(|touch| Operation {
+                ttl: Some(touch.ttl.as_secs()),
+                ..operation(OperationKind::Touch, key.as_ref(), touch.quorum)
+            });
+        let touched = self.reply(operation).await?.objects.pop();
+        Ok(touched.and_then(|object| system_time(object.expires_at?)))
+    }
+
+    async fn back_off(&self, limit: Duration) {
+        self.sim.sleep(limit.mul_f64(self.sim.random())).await;
+    }
+}
+
+fn operation(op: OperationKind, key: &[u8], quorum: Quorum) -> Operation {
+    Operation {
+        op,
+        key: key.to_vec(),
+        r: quorum.r,
+        w: quorum.w,
+        ..Operation::default()
+    }
+}
+
+fn encode(validated: api::Operation) -> Operation {
+    match validated {
+        api::Operation::Read(key, quorum) => operation(OperationKind::Get, &key, quorum),
+        api::Operation::Write(write) => encode_write(write),
+    }
+}
+
+fn encode_write(write: Write) -> Operation {
+    let mut sent = operation(OperationKind::Delete, &write.key, write.quorum);
+    if let Some(object) = write.object {
+        sent.op = OperationKind::Put;
+        sent.value = object.bytes.into();
+        sent.content_type = Some(object.content_type).filter(|name| !name.is_empty());
+        sent.expires_at_ms = object.expires_at;
+    }
+    sent.ttl = write.ttl.map(|ttl| ttl.as_secs());
+    sent.context = write.context;
+    match write.condition {
+        None => {}
+        Some(Precondition::Matches(tags)) => {
+            sent.if_match = Some(format!("\"{}\"", tags.join("\", \"")))
+        }
+        Some(Precondition::Exists) => sent.if_match = Some("*".to_owned()),
+        Some(Precondition::Absent) => sent.if_none_match = Some("*".to_owned()),
+        Some(other) => unreachable!("no `kv::Condition` gives {other:?}"),
+    }
+    sent
+}
+
+fn encode_listing(listing: Listing) -> Operation {
+    let scan = listing.scan().clone();
+    Operation {
+        start: scan.bounds.start,
+        end: scan.bounds.end,
+        reverse: scan.bounds.reverse,
+        values: true,
+        cursor: scan.cursor,
+        limit: scan.limit.try_into().ok(),
+        ..operation(OperationKind::List, &scan.prefix, scan.quorum)
+    }
+}
+
+/// A client cannot tell a lost request from a lost response.
+fn disconnected(how: Disconnect, is_write: bool) -> ApiError {
+    match how {
+        Disconnect::Refused => Code::Unavailable.error("the simulated connection was refused"),
+        Disconnect::RequestLost | Disconnect::ResponseLost => Code::Unavailable
+            .error("the simulated connection was reset")
+            .uncertain_if(is_write),
+    }
+}
