@@ -82,3 +82,51 @@ async fn durable_store() -> Result<(), Box<dyn Error>> {
     assert_eq!(user, Some("ada".into()));
     Ok(())
 }
+
+#[rustfmt::skip]
+mod cart {
+    use std::time::Duration;
+    use ringlab_sim::kv::{self, Store};
+    use ringlab_sim::{Options, simulate};
+    #[cfg(target_arch = "wasm32")]
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    async fn add_item(store: impl Store, item: &str) -> kv::Result<()> {
+        let cart = store.get("cart").await?.unwrap_or_default();
+        store.put("cart", [&cart, item.as_bytes()].concat()).await?;
+        Ok(())
+    }
+
+    #[should_panic(expected = "Seed 8 failed: the cart is b\"milk,\"")]
+    #[test]
+    fn two_devices_share_a_cart() {
+        simulate(Options::new().seeds(1000), async |sim| {
+            let tea = sim.spawn(add_item(sim.connect("phone"), "tea,"));
+            sim.sleep(Duration::from_millis(500).mul_f64(sim.random())).await;
+            add_item(sim.connect("laptop"), "milk,").await?;
+            tea.await?;
+            let cart = sim.connect("phone").get("cart").await?.unwrap_or_default();
+            assert!(cart == "tea,milk," || cart == "milk,tea,", "the cart is {cart:?}");
+            Ok(())
+        });
+    }
+}
+
+#[test]
+#[rustfmt::skip]
+fn cart_with_update() {
+    use ringlab_sim::kv::{self, Store};
+
+    async fn add_item(store: impl Store, item: &str) -> kv::Result<()> {
+        store.update("cart", |cart| Some([&cart.unwrap_or_default(), item.as_bytes()].concat())).await?;
+        Ok(())
+    }
+
+    ringlab_sim::simulate(ringlab_sim::Options::new().seeds(3), async |sim| {
+        let tea = sim.spawn(add_item(sim.connect("phone"), "tea,"));
+        add_item(sim.connect("laptop"), "tea,").await?;
+        tea.await?;
+        assert_eq!(sim.connect("phone").get("cart").await?, Some("tea,tea,".into()));
+        Ok(())
+    });
+}
