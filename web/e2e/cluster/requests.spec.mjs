@@ -13,7 +13,7 @@ test(
     await cluster.request('Get', 'semver');
     await expect(cluster.answer).toHaveText('Get semver → 2399072936');
     await expect(page.locator('.trace-steps')).toContainText(`${replicas.join(', ')} (needs 2)`);
-    await expect(page.locator('.trace-steps')).toContainText(/1 of 2.*2 of 2.*Quorum.*Answer/);
+    await expect(page.locator('.trace-steps')).toContainText(/1 of the 2 needed.*2 of the 2 needed.*Quorum.*Answer/);
     await expect(page.locator('.narration')).toBeVisible();
     await cluster.tab('Nodes');
     for (const node of replicas.slice(1)) await cluster.click(`Crash ${node}`);
