@@ -72,7 +72,11 @@ test('reads and writes real keys, and says when the server is gone', async ({ se
   await expect(keyCard(ui)).toContainText('Stored.');
   expect(await (await fetch(address)).text()).toBe(siblings[1]);
 
-  await ui.click('Delete');
+  await ui.role('button', 'Delete').dblclick();
+  await ui.role('button', 'Delete').press('Enter');
+  await ui.role('button', 'Delete it for good').dispatchEvent('click', { detail: 2 });
+  await expect(ui.role('button', 'Delete it for good')).toBeEnabled();
+  expect((await fetch(address)).status).toBe(200);
   await ui.click('Delete it for good');
   await expect(keyCard(ui)).toContainText('Deleted.');
   expect((await fetch(address)).status).toBe(404);
@@ -120,8 +124,11 @@ for (const [name, options] of [
     expect(await stored()).toEqual(['{"age":37}', type, deadline]);
 
     await put('{"age":38}');
-    await save(ui, '{"age":0}');
-    await expect(keyCard(ui)).toContainText('The key has changed since you opened it');
+    await ui.field('Value').fill('{"age":0}');
+    await ui.role('button', 'Save').evaluate((button) => button.scrollIntoView({ block: 'end' }));
+    await ui.click('Save');
+    await expect(page.getByText('The key has changed since you opened it')).toBeInViewport({ ratio: 1 });
+    await expect(keyCard(ui)).not.toContainText('Stored.');
     await expect(ui.field('Value')).toHaveValue('{"age":0}');
     expect((await stored())[0]).toBe('{"age":38}');
 
@@ -132,6 +139,40 @@ for (const [name, options] of [
     expect(await (await fetch(`${url}/v1/keys/other`)).text()).toBe('line\r\n');
   });
 }
+
+test('Enter searches for a prefix, and the rows tell long keys apart', async ({ servers, ui, page }) => {
+  const { url } = await servers.ringlab();
+  const keys = ['cart', 'prefs'].map((part) => `session:0b7e1c52-6f0a-4c1e-9d55-3a8f2e7b9c10:${part}`);
+  for (const key of keys) await fetch(`${url}/v1/keys/${key}`, { method: 'PUT', body: key });
+  await page.goto(`${url}/ui`);
+  await ui.enter('Key or prefix', 'session:');
+  await expect(page.locator('.live-keys button')).toHaveText(keys);
+  await expect(ui.field('Value')).toHaveCount(0);
+  await ui.click('Open');
+  await expect(keyCard(ui)).toContainText('This key has no value.');
+  await ui.enter('Key or prefix', keys[0]);
+  await expect(ui.field('Value')).toHaveValue(keys[0]);
+});
+
+test('typed text survives signing in with another token', async ({ servers, ui, page }) => {
+  const [token, reader] = ['data-0123456789abcdef', 'read-0123456789abcdef'];
+  const { url } = await servers.ringlab(`--token=${token}`, `--read-token=${reader}`);
+  const signIn = async (text) => {
+    await page.getByLabel('Token').fill(text);
+    await ui.click('Sign in');
+  };
+  await page.goto(`${url}/ui`);
+  await signIn(reader);
+  await ui.enter('Key or prefix', 'cart');
+  await save(ui, 'tea');
+  await expect(keyCard(ui).getByRole('alert')).toContainText('use another token');
+  await signIn(token);
+  await expect(health(ui)).toHaveText('All 3 nodes are up.');
+  await expect(keyCard(ui).getByRole('alert')).toHaveCount(0);
+  await expect(ui.field('Value')).toHaveValue('tea');
+  await ui.click('Save');
+  await expect(keyCard(ui)).toContainText('Stored.');
+});
 
 test('the files come as Brotli, and Live works without the simulator', async ({ servers, context }) => {
   const { url } = await servers.ringlab();

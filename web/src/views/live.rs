@@ -22,7 +22,7 @@ use yew::prelude::*;
 
 use self::api::Api;
 use self::charts::{Traffic, Transfers};
-use self::form::{Input, submit, value_of};
+use self::form::{Input, submit, use_single_clicks, value_of};
 use self::headline::headline;
 use self::keys::Keys;
 use self::model::Cluster;
@@ -44,54 +44,49 @@ struct ClusterProps {
 pub fn LiveView() -> Html {
     let api = use_state(Api::default);
     let live = use_cluster(&api);
+    use_single_clicks();
     let setter = api.setter();
     let on_token = Callback::from(move |token: String| setter.set(Api::with_token(token.trim())));
     let api = (*api).clone();
-    let body = match (&live.error, &live.cluster) {
-        (Some(error), _) if error.needs_token() => html! {
-            <div class="grid">
-                <SignIn problem={api.has_token().then(|| reason(error))} {on_token} />
-                <Keys {api} cluster={None} />
-            </div>
-        },
-        (error, cluster) => html! {
-            <>
-                if let Some(error) = error {
-                    <Notice tone={Tone::Bad}>{ reason(error) }{ " The figures here are out of date." }</Notice>
-                }
-                if let Some(cluster) = cluster.clone() {
-                    { overview(ClusterProps { api, cluster }, error.is_some(), html! { <Traffic samples={live.traffic.clone()} /> }) }
-                }
-            </>
-        },
-    };
+    let refusal = live.error.as_ref().filter(|error| error.needs_token());
+    let known = live.cluster.clone().map(|cluster| ClusterProps {
+        api: api.clone(),
+        cluster,
+    });
+    let shown = known.clone().filter(|_| refusal.is_none());
+    // The cards with fields stay mounted while the user signs in, so that they keep what was typed.
     html! {
         <div class="view live">
             <h2 class="live-banner">
                 <strong>{ "Live cluster." }</strong>{ " Changes in this view affect real data. The other views are simulations." }
             </h2>
-            { body }
-        </div>
-    }
-}
-
-fn overview(props: ClusterProps, is_stale: bool, traffic: Html) -> Html {
-    html! {
-        <>
-            <div class="row live-summary">
-                { headline(&props.cluster, is_stale) }
-                <Simulate ..props.clone() />
-            </div>
-            <div class="live-columns">
-                <Picture ..props.clone() />
+            if let (Some(error), None) = (&live.error, refusal) {
+                <Notice tone={Tone::Bad}>{ reason(error) }{ " The figures here are out of date." }</Notice>
+            }
+            if let Some(props) = shown.clone() {
+                <div class="row live-summary">
+                    { headline(&props.cluster, live.error.is_some()) }
+                    <Simulate ..props />
+                </div>
+            }
+            <div class="live-columns" hidden={known.is_none() && refusal.is_none()}>
+                if let Some(error) = refusal {
+                    <SignIn problem={api.has_token().then(|| reason(error))} {on_token} />
+                } else if let Some(props) = shown.clone() {
+                    <Picture ..props />
+                }
                 <div class="stack">
-                    <Nodes ..props.clone() />
-                    <Keys api={props.api.clone()} cluster={props.cluster.clone()} />
-                    { traffic }
-                    <Transfers ..props />
+                    if let Some(props) = known.clone() {
+                        <div hidden={refusal.is_some()}><Nodes ..props /></div>
+                    }
+                    <Keys api={api.clone()} cluster={shown.clone().map(|props| props.cluster)} />
+                    if let Some(props) = shown.clone() {
+                        <Traffic samples={live.traffic.clone()} />
+                        <Transfers ..props />
+                    }
                 </div>
             </div>
-        </>
+        </div>
     }
 }
 

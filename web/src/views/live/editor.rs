@@ -7,7 +7,7 @@ use yew::prelude::*;
 
 use super::api::{Api, Error};
 use super::entry::{Entry, Lifetime, Value};
-use super::form::{Input, submit, use_task, value_of};
+use super::form::{ConfirmButton, Input, Revealed, submit, use_task, value_of};
 use crate::format::numbers::bytes;
 use crate::ui::widgets::Segments;
 
@@ -18,6 +18,12 @@ const NEW_CONTENT_TYPE: &str = "text/plain; charset=utf-8";
 pub(super) struct Props {
     pub api: Api,
     pub entry: Rc<Entry>,
+    /// The key as text.
+    pub label: AttrValue,
+    /// The nodes that serve the key, if they are known.
+    pub replicas: Option<Vec<String>>,
+    /// What the write before `entry` was read did, or nothing.
+    pub news: &'static str,
     /// Called after a write, with a sentence that says what it did.
     pub on_written: Callback<&'static str>,
 }
@@ -34,7 +40,8 @@ type OnWrite = Callback<Result<Option<Value>, Error>>;
 
 #[component]
 pub(super) fn Editor(props: &Props) -> Html {
-    let (task, format, is_deleting) = (use_task(), use_state(|| Format::Text), use_state(|| false));
+    let task = use_task(&props.api);
+    let (format, is_deleting) = (use_state(|| Format::Text), use_state(|| false));
     let on_write: OnWrite = {
         let (api, entry, on_written) = (
             props.api.clone(),
@@ -72,8 +79,17 @@ pub(super) fn Editor(props: &Props) -> Html {
         let value = value.clone();
         on_write.reform(move |_| Ok(Some(value.clone())))
     };
+    let deleting = is_deleting.setter();
+    let set_deleting = Callback::from(move |is_on| deleting.set(is_on));
     html! {
         <div class="stack">
+            <p class="live-problem">
+                <strong translate="no">{ &props.label }</strong>{ " " }
+                <span role="status">{ if task.is_idle() { props.news } else { "" } }</span>
+            </p>
+            if let Some(replicas) = &props.replicas {
+                <p class="muted small">{ format!("Replicas: {}", replicas.join(", ")) }</p>
+            }
             if values.is_empty() {
                 <p>{ "This key has no value." }</p>
             } else {
@@ -92,15 +108,19 @@ pub(super) fn Editor(props: &Props) -> Html {
             if values.len() <= 1 {
                 <Form current={values.first().cloned()} on_write={&on_write} />
             }
-            if *is_deleting {
-                <div class="row">
-                    <button class="button danger" onclick={on_write.reform(|_| Ok(None))}>{ "Delete it for good" }</button>
-                    <button class="button" onclick={move |_| is_deleting.set(false)}>{ "Keep the key" }</button>
-                </div>
-            } else if !values.is_empty() {
-                <div><button class="button" onclick={move |_| is_deleting.set(true)}>{ "Delete" }</button></div>
-            }
             <div aria-live="polite">{ task.view(|()| Html::default()) }</div>
+            // The confirmation takes neither the place nor the focus of this button.
+            if !values.is_empty() {
+                <div><button class="button" aria-expanded={is_deleting.to_string()} onclick={set_deleting.reform(|_| true)}>{ "Delete" }</button></div>
+            }
+            if *is_deleting {
+                <Revealed>
+                    <div class="row">
+                        <button class="button" onclick={set_deleting.reform(|_| false)}>{ "Keep the key" }</button>
+                        <ConfirmButton label="Delete it for good" onclick={on_write.reform(|_| Ok(None))} />
+                    </div>
+                </Revealed>
+            }
         </div>
     }
 }

@@ -1,12 +1,22 @@
-//! Form fields, and the state of a request that the user started.
+//! Form fields, guards against double clicks, and the state of a request that the user started.
 
+use gloo::events::{EventListener, EventListenerOptions, EventListenerPhase};
+use gloo::timers::callback::Timeout;
+use gloo::utils::window;
+use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
-use web_sys::HtmlInputElement;
+use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
 
-use super::api::Error;
+use super::api::{Api, Error};
 use crate::format::text::reason;
+use crate::ui::dom::reveal;
 use crate::ui::widgets::{Notice, Tone};
+
+/// The controls that ignore all but the first click of a series.
+const CONTROLS: &str = ".live :is(button, .switch)";
+/// The longest pause within a double tap.
+const DOUBLE_TAP_MS: u32 = 500;
 
 #[derive(PartialEq, Properties)]
 pub(super) struct InputProps {
@@ -51,6 +61,63 @@ pub(super) fn submit(action: impl Fn() + 'static) -> Callback<SubmitEvent> {
     })
 }
 
+/// Makes a double click count once in the whole view. Its first click can put another button under
+/// the pointer.
+#[hook]
+pub(super) fn use_single_clicks() {
+    use_effect_with((), |()| {
+        // This runs before Yew's listeners.
+        let options = EventListenerOptions {
+            phase: EventListenerPhase::Capture,
+            passive: false,
+        };
+        let listener = EventListener::new_with_options(&window(), "click", options, |event| {
+            let target = event.target_dyn_into::<Element>();
+            let is_control = target.is_some_and(|it| matches!(it.closest(CONTROLS), Ok(Some(_))));
+            if is_control && event.unchecked_ref::<MouseEvent>().detail() > 1 {
+                event.prevent_default();
+                event.stop_propagation();
+            }
+        });
+        move || drop(listener)
+    });
+}
+
+#[derive(PartialEq, Properties)]
+pub(super) struct ConfirmButtonProps {
+    pub label: AttrValue,
+    pub onclick: Callback<MouseEvent>,
+    #[prop_or_default]
+    pub disabled: bool,
+}
+
+/// Renders the button that confirms a change. It is disabled at first, because a touch screen may
+/// report a double tap as two single clicks.
+#[component]
+pub(super) fn ConfirmButton(props: &ConfirmButtonProps) -> Html {
+    let is_new = use_state(|| true);
+    let setter = is_new.setter();
+    use_effect_with((), move |()| {
+        let timer = Timeout::new(DOUBLE_TAP_MS, move || setter.set(false));
+        move || drop(timer)
+    });
+    html! {
+        <button class="button danger" onclick={&props.onclick} disabled={props.disabled || *is_new}>{ &props.label }</button>
+    }
+}
+
+/// Scrolls its children into view when they appear.
+#[component]
+pub(super) fn Revealed(props: &html::ChildrenProps) -> Html {
+    let element = use_node_ref();
+    use_effect_with(element.clone(), |element| {
+        if let Some(element) = element.cast() {
+            reveal(&element);
+        }
+    });
+    html! { <div ref={element} class="live-revealed">{ props.children.clone() }</div> }
+}
+
 enum State<T> {
     Idle,
     Running,
@@ -60,9 +127,17 @@ enum State<T> {
 /// One request at a time, and its result.
 pub(super) struct Task<T>(UseStateHandle<State<T>>);
 
+/// Returns a task that forgets the refusal of a token once `api` has another.
 #[hook]
-pub(super) fn use_task<T: 'static>() -> Task<T> {
-    Task(use_state(|| State::Idle))
+pub(super) fn use_task<T: 'static>(api: &Api) -> Task<T> {
+    let task = Task(use_state(|| State::Idle));
+    let refused = task.clone();
+    use_effect_with(api.clone(), move |_| {
+        if matches!(&*refused.0, State::Done(Err(error)) if error.needs_token()) {
+            refused.reset();
+        }
+    });
+    task
 }
 
 impl<T: 'static> Task<T> {
@@ -79,18 +154,22 @@ impl<T: 'static> Task<T> {
         self.0.set(State::Idle);
     }
 
+    pub(super) fn is_idle(&self) -> bool {
+        matches!(*self.0, State::Idle)
+    }
+
     pub(super) fn is_running(&self) -> bool {
         matches!(*self.0, State::Running)
     }
 
-    /// Renders the result with `success`, or the error.
+    /// Renders the result with `success`, or the error, which scrolls into view.
     pub(super) fn view(&self, success: impl FnOnce(&T) -> Html) -> Html {
         match &*self.0 {
             State::Idle => Html::default(),
             State::Running => html! { <p class="muted">{ "Waiting for the server…" }</p> },
             State::Done(Ok(result)) => success(result),
             State::Done(Err(error)) => {
-                html! { <Notice tone={Tone::Bad}>{ reason(error) }</Notice> }
+                html! { <Revealed><Notice tone={Tone::Bad}>{ reason(error) }</Notice></Revealed> }
             }
         }
     }

@@ -14,13 +14,16 @@ use super::entry::Entry;
 use super::form::{Input, submit, use_task, value_of};
 use super::model::Cluster;
 use super::simulate::fetch_settings;
-use crate::format::text::{self, plural};
+use crate::format::key_names::distinct;
+use crate::format::text::plural;
 use crate::ui::widgets::Card;
 
 /// The most keys that a search shows.
 const RESULTS_MAX: usize = 30;
 /// The most pages that a search reads. A listing scans the store, and its pages can be empty.
 const PAGES_MAX: usize = 20;
+/// The longest key that a search shows in full, in characters.
+const SHOWN_CHARS_MAX: usize = 200;
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
@@ -44,7 +47,7 @@ struct Opened {
 
 #[component]
 pub(super) fn Keys(Props { api, cluster }: &Props) -> Html {
-    let (field, search, opened) = (use_node_ref(), use_task(), use_task());
+    let (field, search, opened) = (use_node_ref(), use_task(api), use_task(api));
     let on_open = {
         let (api, cluster, opened) = (api.clone(), cluster.clone(), opened.clone());
         Callback::from(move |(key, news)| opened.run(open(api.clone(), cluster.clone(), key, news)))
@@ -54,12 +57,20 @@ pub(super) fn Keys(Props { api, cluster }: &Props) -> Html {
         move || utf8_percent_encode(&value_of(&field), NON_ALPHANUMERIC).to_string()
     };
     let onsubmit = submit({
-        let (on_open, typed) = (on_open.clone(), typed.clone());
-        move || on_open.emit((typed(), ""))
+        let (api, search) = (api.clone(), search.clone());
+        let (on_open, typed) = (on_open.reform(|key| (key, "")), typed.clone());
+        move || search.run(open_or_find(api.clone(), typed(), on_open.clone()))
+    });
+    let open_typed = on_open.reform({
+        let typed = typed.clone();
+        move |_| (typed(), "")
     });
     let on_search = {
         let (api, search) = (api.clone(), search.clone());
-        move |_| search.run(find(api.clone(), typed()))
+        move |_| {
+            let found = find(api.clone(), typed());
+            search.run(async { found.await.map(Some) })
+        }
     };
     let editor = opened.view(|Opened { entry, replicas, news }| {
         let (key, search, on_open) = (entry.key.clone(), search.clone(), on_open.clone());
@@ -69,23 +80,20 @@ pub(super) fn Keys(Props { api, cluster }: &Props) -> Html {
             on_open.emit((key.clone(), news));
         };
         html! {
-            <>
-                <p class="live-problem"><strong>{ label(&entry.key) }</strong>{ " " }<span role="status">{ *news }</span></p>
-                if let Some(replicas) = replicas {
-                    <p class="muted small">{ format!("Replicas: {}", replicas.join(", ")) }</p>
-                }
-                <Editor api={api.clone()} entry={entry.clone()} {on_written} />
-            </>
+            <Editor api={api.clone()} entry={entry.clone()} label={label(&entry.key)} replicas={replicas.clone()} news={*news} {on_written} />
         }
     });
+    let found =
+        search.view(|found| html! { if let Some(found) = found { { results(found, &on_open) } } });
+    // Enter submits a form that has one field and no submit button.
     html! {
         <Card title="Keys">
             <form class="live-fields" {onsubmit}>
                 <Input label="Key or prefix" node={field} />
-                <button class="button">{ "Open" }</button>
+                <button class="button" type="button" onclick={open_typed}>{ "Open" }</button>
                 <button class="button" type="button" onclick={on_search}>{ "Search" }</button>
             </form>
-            <div class="stack" aria-live="polite">{ search.view(|found| results(found, &on_open)) }</div>
+            <div class="stack" aria-live="polite">{ found }</div>
             <div class="stack">{ editor }</div>
         </Card>
     }
@@ -98,22 +106,69 @@ fn results(found: &Found, on_open: &Callback<(String, &'static str)>) -> Html {
     } else {
         format!("Stopped after finding {keys}. To list them all, use the ringlab command.")
     };
-    let button = |key: &String| {
-        let (text, key) = (text::key(&label(key)), key.clone());
+    let button = |(key, text): (String, String)| {
         html! { <button class="link" onclick={on_open.reform(move |_| (key.clone(), ""))}>{ text }</button> }
     };
+    let rows = found.keys.iter().cloned().zip(labels(&found.keys));
     html! {
         <>
             <p>{ summary }</p>
-            <div class="live-keys">{ for found.keys.iter().map(button) }</div>
+            <div class="live-keys" translate="no">{ for rows.map(button) }</div>
         </>
     }
 }
 
-/// Decodes a key for display, unless it is not text.
+/// Decodes a key for display. One that would look like another key is quoted and escaped.
 fn label(key: &str) -> String {
-    let decoded = percent_decode_str(key).decode_utf8();
-    decoded.map_or_else(|_| key.to_owned(), Into::into)
+    let bytes: Vec<u8> = percent_decode_str(key).collect();
+    let Ok(text) = str::from_utf8(&bytes) else {
+        return format!("\"{}\"", bytes.escape_ascii());
+    };
+    let is_invisible = |it: char| {
+        it.is_control()
+            || it.is_whitespace()
+            || matches!(it, '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}')
+    };
+    let is_plain = |word: &str| !word.is_empty() && !word.contains(is_invisible);
+    if !text.starts_with('"') && text.split(' ').all(is_plain) {
+        text.to_owned()
+    } else {
+        format!("{text:?}")
+    }
+}
+
+/// Returns the keys' labels. A very long one is shortened to what tells it from the others.
+fn labels(keys: &[String]) -> Vec<String> {
+    let whole = Vec::from_iter(keys.iter().map(|key| label(key)));
+    let short = distinct(&Vec::from_iter(whole.iter().map(String::as_bytes)), &|_| {
+        true
+    });
+    let choose = |(whole, short): (String, String)| {
+        if whole.chars().count() <= SHOWN_CHARS_MAX {
+            whole
+        } else {
+            short
+        }
+    };
+    whole.into_iter().zip(short).map(choose).collect()
+}
+
+/// Opens `text` if it is a key, and else finds the keys that start with it. Without any, it is opened
+/// as a new key.
+async fn open_or_find(
+    api: Api,
+    text: String,
+    on_open: Callback<String>,
+) -> Result<Option<Found>, Error> {
+    if !text.is_empty() && !Entry::read(&api, text.clone()).await?.values.is_empty() {
+        on_open.emit(text);
+        return Ok(None);
+    }
+    let found = find(api, text.clone()).await?;
+    if found.keys.is_empty() && !text.is_empty() {
+        on_open.emit(text);
+    }
+    Ok(Some(found))
 }
 
 async fn find(api: Api, prefix: String) -> Result<Found, Error> {
@@ -169,4 +224,25 @@ async fn replicas(api: &Api, cluster: Option<&Cluster>, key: &str) -> Option<Vec
     let replicas = ring.preference_list(token(&key), replication);
     let name = |&id| Some(ring.node(id)?.name.to_string());
     replicas.iter().map(name).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn different_keys_have_different_labels() {
+        let session = "session:0b7e1c52-6f0a-4c1e-9d55-3a8f2e7b9c10";
+        let long = "x".repeat(300);
+        let mut keys = vec![format!("{session}:cart"), format!("{session}:prefs")];
+        keys.extend(["1", "2"].map(|middle| format!("{long}{middle}{long}")));
+        keys.extend(["a%20b", "a%20%20b", "a%20b%20", "a%0Ab", "%FF", "%25FF"].map(String::from));
+        let labels = labels(&keys);
+        assert_eq!(labels[..2], keys[..2]);
+        assert!(labels[2].chars().count() < 30, "{}", labels[2]);
+        assert_eq!(labels[4..7], ["a b", r#""a  b""#, r#""a b ""#]);
+        assert_eq!(BTreeSet::from_iter(&labels).len(), keys.len());
+    }
 }

@@ -8,7 +8,7 @@ use web_sys::HtmlDialogElement;
 use yew::prelude::*;
 
 use super::api::{Api, Error};
-use super::form::use_task;
+use super::form::{ConfirmButton, use_task};
 use super::model::{Cluster, Node};
 use crate::format::numbers::percent;
 use crate::format::text::{list, plural};
@@ -90,7 +90,7 @@ pub(super) struct Props {
 
 #[component]
 pub(super) fn Confirm(props: &Props) -> Html {
-    let (dialog, task, is_accepted) = (use_node_ref(), use_task(), use_state(|| false));
+    let (dialog, task, is_accepted) = (use_node_ref(), use_task(&props.api), use_state(|| false));
     use_effect_with(dialog.clone(), |dialog| {
         // This fails only if the dialog is already open.
         dialog
@@ -157,7 +157,7 @@ pub(super) fn Confirm(props: &Props) -> Html {
             { task.view(|()| Html::default()) }
             <div class="row">
                 <button class="button push" onclick={on_close.reform(drop)} disabled={task.is_running()}>{ "Cancel" }</button>
-                <button class="button danger" onclick={confirm} disabled={is_blocked}>{ &edit.title }</button>
+                <ConfirmButton label={edit.title.clone()} onclick={confirm} disabled={is_blocked} />
             </div>
         </dialog>
     }

@@ -15,7 +15,7 @@ type OnEdit = Callback<Result<Edit, Error>>;
 
 #[component]
 pub(super) fn Nodes(ClusterProps { api, cluster }: &ClusterProps) -> Html {
-    let task = use_task();
+    let task = use_task(api);
     let on_edit = cluster.is_ringlab().then(|| {
         let (api, task) = (api.clone(), task.clone());
         Callback::from(move |edit: Result<Edit, Error>| {

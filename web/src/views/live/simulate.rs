@@ -22,7 +22,7 @@ use crate::wire::views::FromViews;
 
 #[component]
 pub(super) fn Simulate(props: &ClusterProps) -> Html {
-    let (task, draft) = (use_task(), use_draft());
+    let (task, draft) = (use_task(&props.api), use_draft());
     let worker = use_channel::<LiveChannel>(|()| {});
     let onclick = {
         let (props, task) = (props.clone(), task.clone());
