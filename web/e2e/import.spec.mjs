@@ -52,6 +52,19 @@ test('an ambiguous file is previewed until the user settles it', { tag: '@long' 
   await expect(plan.keys).toContainText('Using 2 keys from odd.csv');
 });
 
+test('lines that could be keys or columns offer both readings', { tag: '@long' }, async ({ plan }) => {
+  await plan.field('Keys to load').fill('Order 1\nOrder 2\nOrder 3');
+  for (const [reading, outcome] of [
+    ['Each line is one key', 'Using 3 keys'],
+    ['A key, then its number of requests', '3 rows, 6 requests'],
+  ]) {
+    await plan.click('Load pasted keys');
+    await expect(plan.keys.getByRole('alert')).toContainText('each line could be one key');
+    await plan.click(reading);
+    await expect(plan.keys).toContainText(outcome);
+  }
+});
+
 test('a key that is not UTF-8 stops the load until an encoding is chosen', { tag: '@long' }, async ({ plan }) => {
   await plan.load(file('menu.csv', Buffer.from('key,hits\ntea,1\ncafé,2\n', 'latin1')));
   await expect(plan.keys.getByRole('alert')).toContainText('line 3: "caf\\xe9" is not UTF-8');

@@ -79,7 +79,8 @@ pub(super) fn body<'a>(
         .find_map(|line| declared_separator(line));
     let syntax = match options.format.or(declared) {
         Some(syntax) => syntax,
-        None => syntax(from(start), &sample, options)?,
+        None => syntax(from(start), &sample, options)
+            .inspect_err(|error| report.possible_columns = possible_columns(error, &sample))?,
     };
     if !is_literal && options.header != Some(false) {
         start += header_index(&lines[start..], syntax).unwrap_or(0);
@@ -400,6 +401,14 @@ fn ambiguous(syntax: Syntax) -> ReadError {
         "format",
         format!("the lines could be whole keys (format lines) or columns (format {syntax})"),
     )
+}
+
+/// Returns [`Report::possible_columns`], if `error` is about them.
+fn possible_columns(error: &ReadError, lines: &[&str]) -> Option<(Syntax, Vec<String>)> {
+    let mut formats = Syntax::ALL.iter().copied();
+    let syntax = formats.find(|&syntax| *error == ambiguous(syntax))?;
+    let columns = fields(lines.first()?, syntax);
+    Some((syntax, columns.into_iter().map(str::to_owned).collect()))
 }
 
 fn mostly(lines: &[&str], test: impl Fn(&str) -> bool) -> bool {

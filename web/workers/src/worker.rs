@@ -13,6 +13,7 @@ mod live;
 mod parked;
 mod plan;
 mod planner;
+mod refusal;
 mod scope;
 mod service;
 pub mod testing;

@@ -26,7 +26,7 @@ pub(super) fn Preview(Props { id }: &Props) -> Html {
         label,
         options,
         report,
-        encodings,
+        remedies,
     }) = &*reading
     else {
         return Html::default();
@@ -47,7 +47,7 @@ pub(super) fn Preview(Props { id }: &Props) -> Html {
     let has_failed = matches!(shared.report.as_deref(), Some(LoadOutcome::Failed { .. }));
     html! {
         <div class="stack preview">
-            if has_failed && !encodings.is_empty() { { form.ask_encoding(encodings) } }
+            if has_failed && !remedies.is_empty() { { form.ask(remedies) } }
             if !report.columns.is_empty() {
                 { first_rows(label, report) }
                 { form.column("Key column", Role::Key, |options| &mut options.key_column) }
@@ -55,7 +55,7 @@ pub(super) fn Preview(Props { id }: &Props) -> Html {
                 { form.column("Bytes column", Role::Bytes, |options| &mut options.bytes_column) }
             }
             for note in &report.notes { <p class="muted small">{ note }</p> }
-            <details open={has_failed || has_overrides}>
+            <details open={has_failed && remedies.is_empty() || has_overrides}>
                 <summary>{ "Format options" }</summary>
                 { form.format(id) }
             </details>
@@ -91,17 +91,16 @@ struct Form<'a> {
 }
 
 impl Form<'_> {
-    fn ask_encoding(&self, encodings: &[(String, String)]) -> Html {
-        let set = self.setter(|options| &mut options.encoding);
-        let button = |(label, text): &(String, String)| {
-            let label = label.clone();
-            html! { <button class="button" onclick={set.reform(move |_| Some(label.clone()))}>{ text }</button> }
+    fn ask(&self, remedies: &[(String, Options)]) -> Html {
+        let button = |(text, options): &(String, Options)| {
+            let options = options.clone();
+            html! { <button class="button" onclick={self.reread.reform(move |_| options.clone())}>{ text }</button> }
         };
         html! {
             <Notice>
                 <div class="row">
-                    { "How should the file be read?" }
-                    { for encodings.iter().map(button) }
+                    { "How should it be read?" }
+                    { for remedies.iter().map(button) }
                 </div>
             </Notice>
         }

@@ -54,7 +54,6 @@ pub struct Reading {
     pub label: String,
     pub options: Options,
     pub report: Report,
-    /// The encodings to offer, if the file did not load for lack of one. Each is a label for
-    /// [`Options::encoding`], and the text of its button.
-    pub encodings: Vec<(String, String)>,
+    /// The ways to read a file that did not load: the text of a button, and its options.
+    pub remedies: Vec<(String, Options)>,
 }

@@ -5,8 +5,8 @@ use std::rc::Rc;
 
 use js_sys::{Reflect, Uint8Array};
 use ringlab_sim::internal::dataset::keyfile::{FILE_BYTES_MAX, KeyFile};
-use ringlab_sim::internal::dataset::loading::{ImportError, ImportReport, Loaded, Loader, Loading};
-use ringlab_sim::internal::dataset::reader::{Options, ReadError, Reader};
+use ringlab_sim::internal::dataset::loading::{ImportReport, Loaded, Loader, Loading};
+use ringlab_sim::internal::dataset::reader::{Options, ReadError, Reader, Report};
 use ringlab_sim::internal::engine::protocol::KeySource;
 use ringlab_sim::internal::lab::words;
 use wasm_bindgen::{JsCast, JsValue};
@@ -15,7 +15,7 @@ use web_sys::{File, ReadableStream, ReadableStreamDefaultReader};
 
 use super::service::Service;
 use super::state::{Purpose, WorkerState};
-use super::{downloads, scope, transcoder};
+use super::{downloads, refusal, scope, transcoder};
 use crate::wire::keys::{KeysChannel, KeysRequest, Reading};
 use crate::wire::{DownloadError, FromWorker, LoadOutcome, LoadingState, SAMPLE_NAME};
 
@@ -30,50 +30,16 @@ enum LoadError {
     Cancelled,
     /// The load failed with this message.
     Failed(String),
-    /// The key file was refused.
-    Refused(ReadError),
+    /// The key file was refused, after the reader had found out this much.
+    Refused(ReadError, Box<Report>),
     /// The file of sample keys could not be downloaded.
     NotDownloaded(DownloadError),
 }
 
-impl From<ReadError> for LoadError {
-    fn from(error: ReadError) -> Self {
-        Self::Refused(error)
+impl LoadError {
+    fn refused(error: ReadError, keys: &KeyFile) -> Self {
+        Self::Refused(error, Box::new(keys.report().clone()))
     }
-}
-
-/// Words an error for the key picker, which labels the option `keyColumn` as "Key column".
-fn describe(error: ReadError) -> String {
-    let ReadError::Option { option, message } = error else {
-        return error.to_string();
-    };
-    let words = option.chars().flat_map(|letter| {
-        let space = letter.is_uppercase().then_some(' ');
-        space.into_iter().chain(letter.to_lowercase())
-    });
-    format!(
-        "{message}; set the {} option below",
-        words.collect::<String>()
-    )
-}
-
-/// Returns the [encodings to offer](Reading::encodings) after a load has failed.
-fn encodings(error: &LoadError) -> Vec<(String, String)> {
-    let offers: &[_] = match error {
-        LoadError::Refused(ReadError::Option {
-            option: "encoding", ..
-        }) => &[
-            ("utf-8", "Take the bytes as they are"),
-            ("windows-1252", "Read as Windows-1252"),
-        ],
-        LoadError::Refused(ReadError::Import(ImportError::NotText { .. })) => &[
-            ("utf-16le", "Read as UTF-16LE"),
-            ("utf-16be", "Read as UTF-16BE"),
-        ],
-        _ => &[],
-    };
-    let owned = |&(label, text): &(&str, &str)| (label.to_owned(), text.to_owned());
-    offers.iter().map(owned).collect()
 }
 
 /// Lets the key picker see and correct how the latest file was read.
@@ -108,11 +74,17 @@ pub(super) fn load_file(worker: &Rc<WorkerState>, file: File, options: Options) 
         let mut keys = key_file(&label, Some(file.size() as u64), options.clone());
         let loaded = task.read(&file.stream(), &mut keys).await;
         if task.worker.is_current(task.task_id) {
+            let remedies = match &loaded {
+                Err(LoadError::Refused(error, report)) => {
+                    refusal::remedies(error, report, &options)
+                }
+                _ => Vec::new(),
+            };
             let reading = Reading {
                 label: label.clone(),
                 options,
                 report: keys.report().clone(),
-                encodings: loaded.as_ref().err().map(encodings).unwrap_or_default(),
+                remedies,
             };
             if let Ok(Loaded { keyspace, .. }) = &loaded {
                 task.worker
@@ -208,7 +180,8 @@ impl Task {
                 let Some(bytes) = value.dyn_ref::<Uint8Array>() else {
                     return Ok(());
                 };
-                keys.feed(&bytes.to_vec())?;
+                keys.feed(&bytes.to_vec())
+                    .map_err(|error| LoadError::refused(error, keys))?;
                 self.checkpoint(keys.progress()).await?;
             }
         };
@@ -216,7 +189,9 @@ impl Task {
         // Release the file. This fails only if the stream has already ended.
         drop(reader.cancel());
         read?;
-        self.run(keys.complete()?).await
+        let loader = keys.complete();
+        self.run(loader.map_err(|error| LoadError::refused(error, keys))?)
+            .await
     }
 
     async fn run(&mut self, mut loader: Loader) -> Result<Loaded, LoadError> {
@@ -270,7 +245,9 @@ impl Task {
                 LoadOutcome::NotDownloaded(error)
             }
             Err(LoadError::Failed(reason)) => self.fail(reason, purpose),
-            Err(LoadError::Refused(error)) => self.fail(describe(error), purpose),
+            Err(LoadError::Refused(error, report)) => {
+                self.fail(refusal::describe(&error, &report), purpose)
+            }
         };
         scope::post(&FromWorker::Loaded(report));
     }
