@@ -30,6 +30,7 @@ mod clients;
 mod health;
 mod change;
 mod shares;
+pub(crate) mod capacity;
 mod diff;
 mod tally;
 mod majority;

@@ -59,6 +59,25 @@ test('the nodes of a chosen pool can be simulated, and that can be undone', { ta
   await expect.poll(() => plan.column('Keys')).toHaveLength(8);
 });
 
+test('staged suggestions have the promised peak in every tab, and in a link', { tag: '@long' }, async ({ plan }) => {
+  await plan.choose('Example', 'twemproxy');
+  for (const areEqual of [true, false]) {
+    await plan.tab('Suggested weights');
+    await plan.role('switch', 'All machines are the same size').setChecked(areEqual);
+    await plan.enter('Move at most (% of keys)', '50');
+    const promised = await plan.json();
+    await plan.click('Stage these weights');
+    await expect(plan.results).toContainText('Copies to transfer');
+    const staged = await plan.json();
+    expect(staged.peakBefore).toBeCloseTo(promised.peakBefore, 9);
+    expect(staged.peakAfter).toBeCloseTo(promised.peakAfter, 9);
+    await plan.tab('Suggested weights');
+    await plan.follow(await plan.copyLink());
+    expect((await plan.json()).peakBefore).toBeCloseTo(promised.peakAfter, 9);
+    await plan.click('Clear all');
+  }
+});
+
 test('a config file may be UTF-16 or long, but not oversized', { tag: '@long' }, async ({ plan }) => {
   const open = (contents) => plan.topology.getByLabel('Open a config').setInputFiles(file('a.conf', contents));
   await open(Buffer.from(`\ufeff${NGINX}`, 'utf16le'));

@@ -26,6 +26,12 @@ export class Plan extends Cluster {
     await this.answered();
   }
 
+  /** Opens a URL fragment as another browser would, without what this tab has kept. */
+  async follow(fragment) {
+    await this.page.evaluate(() => sessionStorage.clear());
+    await super.open(fragment);
+  }
+
   /** Waits until the results are those of the current inputs. */
   answered() {
     return this.results.locator('.plan-answer:not([inert])').waitFor();

@@ -127,12 +127,7 @@ fn balance_slots(context: &Context, slots: &SlotLoads) -> Result<Balance, PlanEr
 
 /// Returns the weight that a node's load should follow.
 fn capacity(node: &NodeLoad, options: &Options) -> f64 {
-    if options.weights_are_capacity || node.weight_before == 0.0 {
-        node.share_before
-    } else {
-        // This is the same for all nodes, except between datacenters.
-        node.share_before / node.weight_before
-    }
+    super::capacity::capacity(&node.name, node.weight_before, node.share_before, options)
 }
 
 fn report(

@@ -1,5 +1,6 @@
 //! The options and errors that all analyses share.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 
@@ -65,6 +66,9 @@ pub struct Options {
     /// Set by [`use_charts`].
     #[cfg_attr(feature = "serde", serde(skip))]
     pub(super) is_charted: bool,
+    /// Set by [`set_machine_sizes`](super::capacity::set_machine_sizes).
+    #[cfg_attr(feature = "serde", serde(skip))]
+    pub(super) machine_sizes: BTreeMap<String, f64>,
 }
 
 /// Makes the summary of `compare` leave the current placement's movement to the dashboard's charts.
@@ -165,6 +169,7 @@ impl Default for Options {
             search_points: 24_000_000,
             traced_keys: 0,
             is_charted: false,
+            machine_sizes: BTreeMap::new(),
         }
     }
 }

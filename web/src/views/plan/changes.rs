@@ -77,7 +77,9 @@ fn staged(id: &str, draft: &DraftHandle, index: usize) -> Html {
         Staged::Add(text) => ("Add", Tone::Good, text.clone()),
         Staged::Remove(name) => ("Remove", Tone::Bad, name.clone()),
         Staged::Disable(name) => ("Down", Tone::Bad, format!("broker {name}")),
-        Staged::Reweight(name, weight) => ("Weight", Tone::Warn, format!("{name} to {weight}")),
+        Staged::Reweight(name, weight) | Staged::Rebalance { name, weight, .. } => {
+            ("Weight", Tone::Warn, format!("{name} to {weight}"))
+        }
     };
     let on_commit = Callback::from(move |text| {
         amend.emit(Some(Staged::Add(text)));
@@ -151,11 +153,12 @@ fn node_row(id: String, draft: &DraftHandle, node: &NodeRow, outline: &Outline) 
         .iter()
         .find(|change| target(change) == Some(&node.name));
     let is_removed = matches!(change, Some(Staged::Remove(_) | Staged::Disable(_)));
-    let weight = if let Some(Staged::Reweight(_, weight)) = change {
-        *weight
-    } else {
-        node.weight
-    };
+    let weight =
+        if let Some(Staged::Reweight(_, weight) | Staged::Rebalance { weight, .. }) = change {
+            *weight
+        } else {
+            node.weight
+        };
     let stage = on(draft, |change| DraftAction::Stage(vec![change]));
     let name = node.name.clone();
     let (action, label, removal) = if outline.brokers.is_empty() {

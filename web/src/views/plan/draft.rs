@@ -105,7 +105,10 @@ fn stage(changes: &mut Vec<Staged>, change: Staged) {
 pub(super) fn target(change: &Staged) -> Option<&str> {
     match change {
         Staged::Add(_) => None,
-        Staged::Remove(name) | Staged::Disable(name) | Staged::Reweight(name, _) => Some(name),
+        Staged::Remove(name)
+        | Staged::Disable(name)
+        | Staged::Reweight(name, _)
+        | Staged::Rebalance { name, .. } => Some(name),
     }
 }
 

@@ -62,6 +62,17 @@ pub struct Inputs {
     pub assumptions: Assumptions,
 }
 
+impl Inputs {
+    /// Returns the sizes of the machines that have a suggested weight.
+    pub fn machine_sizes(&self) -> BTreeMap<String, f64> {
+        let sizes = self.changes.iter().filter_map(|change| match change {
+            Staged::Rebalance { name, size, .. } => Some((name.clone(), *size)),
+            _ => None,
+        });
+        sizes.collect()
+    }
+}
+
 /// A topology's text, and what the text may leave open.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -101,6 +112,12 @@ pub enum Staged {
     Reweight(String, f64),
     /// Takes a Kafka broker down.
     Disable(String),
+    /// A weight that balancing has suggested. The node's fair share goes on following its `size`.
+    Rebalance {
+        name: String,
+        weight: f64,
+        size: f64,
+    },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]

@@ -45,6 +45,43 @@ fn proposals_lower_the_real_peak_within_the_budget() {
 }
 
 #[test]
+fn a_plan_measured_by_capacity_has_the_peaks_that_balancing_promised() {
+    use crate::plan::capacity::{measure_by_capacity, set_machine_sizes};
+
+    let (keys, even) = (
+        keys(300),
+        Topology::with_virtual_nodes(8, nodes(4)).unwrap(),
+    );
+    let larger = Change::Edits(vec![Edit::Reweight("192.0.2.1:80".into(), 2.0)]);
+    let before = larger.apply(&even, &[]).unwrap();
+    for weights_are_capacity in [true, false] {
+        let mut options = Options {
+            by: Some(Measure::Keys),
+            budget: 0.5,
+            weights_are_capacity,
+            ..Options::default()
+        };
+        let proposal = run(balance(&before, &options), &keys);
+        let sizes = proposal
+            .weights
+            .iter()
+            .map(|it| (it.name.clone(), it.before));
+        set_machine_sizes(&mut options, sizes.collect());
+
+        let mut staged = run(plan(&before, &proposal.change(), &options), &keys);
+        assert!((staged.peak_after - proposal.peak_after).abs() > 0.01);
+        measure_by_capacity(&mut staged, &options);
+        assert_close(staged.peak_before, proposal.peak_before);
+        assert_close(staged.peak_after, proposal.peak_after);
+
+        options.budget = 0.0;
+        let after = proposal.change().apply(&before, &[]).unwrap();
+        let next = run(balance(&after, &options), &keys);
+        assert_close(next.peak_before, proposal.peak_after);
+    }
+}
+
+#[test]
 fn names_a_key_that_no_balance_can_fix() {
     let mut keys = keys(500);
     keys.push((

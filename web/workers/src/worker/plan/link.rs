@@ -1,6 +1,7 @@
 //! Links to a plan: `plan2.`, the plan as zlib-compressed JSON in base64url, a dot and the run's link.
 //!
 //! Its topology is a saved one. In `plan1.` links, which still open, it is a text of its own system.
+//! A plan that has suggested weights is `plan3.`, which is otherwise the same.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -18,6 +19,7 @@ mod tests;
 
 const PREFIX: &str = "plan2.";
 const FIRST_PREFIX: &str = "plan1.";
+const REBALANCE_PREFIX: &str = "plan3.";
 /// Maximum decompressed size, so that a small link cannot exhaust memory.
 const JSON_BYTES_MAX: usize = 4 << 20;
 const COMPRESSION_LEVEL: u8 = 6;
@@ -36,13 +38,18 @@ pub(crate) fn encode(
             "this topology is too large for a link: download the report instead".to_owned(),
         );
     }
-    Ok(format!("{PREFIX}{packed}.{run}"))
+    let prefix = if plan.inputs.machine_sizes().is_empty() {
+        PREFIX
+    } else {
+        REBALANCE_PREFIX
+    };
+    Ok(format!("{prefix}{packed}.{run}"))
 }
 
 /// Splits a fragment into its plan, if it has one, and the link of its run.
 pub(crate) fn decode(fragment: &str) -> Result<(Option<SharedPlan>, &str), LinkError> {
-    let rest = fragment.strip_prefix(PREFIX);
-    let Some(rest) = rest.or(fragment.strip_prefix(FIRST_PREFIX)) else {
+    let mut prefixes = [FIRST_PREFIX, PREFIX, REBALANCE_PREFIX].into_iter();
+    let Some(rest) = prefixes.find_map(|prefix| fragment.strip_prefix(prefix)) else {
         return Ok((None, fragment));
     };
     let (packed, run) = rest.split_once('.').ok_or(LinkError::Broken)?;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use ringlab_core::keyspace::Keyspace;
-use ringlab_plan::internal::{Dump, format, use_charts};
+use ringlab_plan::internal::{Dump, format, measure_by_capacity, set_machine_sizes, use_charts};
 use ringlab_plan::placement::Topology;
 use ringlab_plan::plan::{
     self, Analysis, Change, Migration, MoveFormat, NodeLoad, Options, Plan, PlanError, Step,
@@ -50,6 +50,7 @@ impl Run {
         options.default_bytes = needs_sizes.then_some(assumed.key_bytes);
         options.budget = assumed.budget_percent as f64 / 100.0;
         options.weights_are_capacity = assumed.weights_are_capacity;
+        set_machine_sizes(&mut options, inputs.machine_sizes());
         let keys = if assumed.uses_hash_space {
             (options.by, options.default_bytes) = (Some(plan::Measure::Keys), None);
             Arc::default()
@@ -120,12 +121,20 @@ impl Run {
         let topic_note = topic.map(|topic| format!("The keys are placed in topic {topic}."));
         let staged_note = (!change.is_empty())
             .then(|| "This is the cluster after the staged changes.".to_owned());
+        let share_note = if self.options.weights_are_capacity {
+            let note = "A suggested weight does not change a machine's fair share.";
+            (!self.inputs.machine_sizes().is_empty()).then(|| note.to_owned())
+        } else {
+            Some("All machines have the same fair share, whatever their weights.".to_owned())
+        };
         Ok(match question {
             Question::Migration => {
                 let mut plan = self
                     .analyze(plan::plan(before, change, &self.options)?)
                     .await?;
-                plan.notes.extend(size_note.into_iter().chain(topic_note));
+                measure_by_capacity(&mut plan, &self.options);
+                plan.notes
+                    .extend([share_note, size_note, topic_note].into_iter().flatten());
                 let after = plan
                     .has_change
                     .then(|| change.apply(before, &plan.slot_moves))
@@ -158,9 +167,11 @@ impl Run {
                 let analysis = plan::balance(&after, &self.options)
                     .map_err(|error| Problem::Other(error.to_string()))?;
                 let mut balance = self.analyze(analysis).await?;
-                balance
-                    .notes
-                    .extend([staged_note, size_note, topic_note].into_iter().flatten());
+                balance.notes.extend(
+                    [staged_note, share_note, size_note, topic_note]
+                        .into_iter()
+                        .flatten(),
+                );
                 Finding::Balance(balance)
             }
             Question::Comparison => {

@@ -153,7 +153,9 @@ pub(super) fn change(topology: &Topology, changes: &[Staged]) -> Result<Change, 
         Staged::Disable(name) => Ok(Edit::Disable(name)),
         Staged::Add(text) => topology.new_node(&text).map(Edit::Add),
         Staged::Remove(name) => Ok(Edit::Remove(name)),
-        Staged::Reweight(name, weight) => Ok(Edit::Reweight(name, weight)),
+        Staged::Reweight(name, weight) | Staged::Rebalance { name, weight, .. } => {
+            Ok(Edit::Reweight(name, weight))
+        }
     });
     Ok(Change::Edits(edits.collect::<Result<_, _>>()?))
 }
