@@ -78,6 +78,15 @@ test('staged suggestions have the promised peak in every tab, and in a link', { 
   }
 });
 
+test('on a phone, the answer is in view after Add node', { tag: '@long' }, async ({ page, plan }) => {
+  await page.setViewportSize({ width: 390, height: 664 });
+  await plan.click('Add node');
+  await expect(plan.changes.getByText('This changes the primary of')).toBeInViewport({ ratio: 1 });
+  await expect(plan.role('button', 'Add node')).toBeInViewport();
+  await plan.click('Go to the results');
+  await expect(plan.results.locator('.plan-summary')).toBeInViewport();
+});
+
 test('a config file may be UTF-16 or long, but not oversized', { tag: '@long' }, async ({ plan }) => {
   const open = (contents) => plan.topology.getByLabel('Open a config').setInputFiles(file('a.conf', contents));
   await open(Buffer.from(`\ufeff${NGINX}`, 'utf16le'));

@@ -4,6 +4,7 @@ mod draft;
 mod planner;
 mod examples;
 mod topology;
+mod brief;
 mod changes;
 pub(super) mod answer;
 mod reading;
@@ -53,6 +54,10 @@ pub fn PlanView() -> Html {
     )
 }
 
+fn results_id(id: &str) -> String {
+    format!("{id}-results")
+}
+
 /// Lays out the shared inputs beside a view's `results`.
 pub(super) fn workbench(id: &'static str, title: &str, purpose: &str, results: Html) -> Html {
     html! {
@@ -64,7 +69,7 @@ pub(super) fn workbench(id: &'static str, title: &str, purpose: &str, results: H
                     <ChangesCard {id} />
                     <Card title="Keys"><KeyPicker id={format!("{id}-keys")} /></Card>
                 </div>
-                <section class="card plan-results" aria-label="Results">{ results }</section>
+                <section id={results_id(id)} class="card plan-results" aria-label="Results" tabindex="-1">{ results }</section>
             </div>
         </div>
     }

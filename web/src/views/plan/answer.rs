@@ -95,18 +95,17 @@ struct BodyProps {
 /// Is a component so that progress and typing do not redraw the charts.
 #[component]
 fn Body(BodyProps { answer }: &BodyProps) -> Html {
-    let (summary, charts) = match &answer.finding {
-        Finding::Migration(plan, placement) => (
-            &plan.summary,
-            migration::view(plan, placement, answer.assumed_bytes),
-        ),
-        Finding::Failures(result) => (&result.summary, failures::view(result)),
-        Finding::Balance(result) => (&result.summary, balance::view(result)),
-        Finding::Comparison(result, pictures) => (&result.summary, compare::view(result, pictures)),
+    let charts = match &answer.finding {
+        Finding::Migration(plan, placement) => {
+            migration::view(plan, placement, answer.assumed_bytes)
+        }
+        Finding::Failures(result) => failures::view(result),
+        Finding::Balance(result) => balance::view(result),
+        Finding::Comparison(result, pictures) => compare::view(result, pictures),
     };
     html! {
         <>
-            <h3 class="plan-summary" aria-live="polite">{ summary }</h3>
+            <h3 class="plan-summary" aria-live="polite">{ answer.finding.summary() }</h3>
             { charts }
             { super::document::view(answer) }
         </>

@@ -5,9 +5,10 @@ use std::rc::Rc;
 use ringlab_plan::internal::format::capitalized;
 use yew::prelude::*;
 
-use super::IdProps;
+use super::brief::Brief;
 use super::draft::{DraftAction, DraftHandle, on, target, use_draft};
 use super::planner::{Status, use_planner};
+use super::{IdProps, results_id};
 use crate::format::numbers::count;
 use crate::format::text::reason;
 use crate::ui::text_field::input_value;
@@ -31,12 +32,14 @@ pub(super) fn ChangesCard(IdProps { id }: &IdProps) -> Html {
     let (input, suggested) = (use_node_ref(), results.outline.next_node.clone());
     // There is no node to suggest until the planner has been downloaded and has answered.
     let disabled = typed.trim().is_empty() && suggested.is_empty();
-    let (setter, field) = (typed.setter(), input.clone());
+    let counter = use_state(|| 0);
+    let (setter, field, additions) = (typed.setter(), input.clone(), *counter);
     let onsubmit = on(&draft, move |event: SubmitEvent| {
         event.prevent_default();
         let text = input_value(&field);
         let node = Some(text.trim()).filter(|node| !node.is_empty());
         setter.set(String::new());
+        counter.set(additions + 1);
         DraftAction::Stage(vec![Staged::Add(node.unwrap_or(&suggested).to_owned())])
     });
     let clear = html! {
@@ -55,6 +58,7 @@ pub(super) fn ChangesCard(IdProps { id }: &IdProps) -> Html {
                 <ul class="plan-staged" aria-label="Staged changes">
                     { for (0..changes.len()).map(|index| staged(id, &draft, index)) }
                 </ul>
+                <Brief results_id={results_id(id)} {additions} />
             }
             if let Status::Failed(Problem::Change(message)) = &results.status {
                 <Notice tone={Tone::Bad}>{ reason(message) }</Notice>

@@ -70,6 +70,8 @@ impl Reducible for Results {
 #[derive(Clone, PartialEq)]
 pub(super) struct Planner {
     pub results: Results,
+    /// The question that is shown, if Plan or Compare is.
+    pub question: Option<Question>,
     revision: u32,
     /// Starts a task in place of the running one, or with `None` cancels it.
     pub run: Callback<Option<Task>>,
@@ -104,16 +106,17 @@ pub(crate) fn PlannerProvider(props: &ChildrenProps) -> Html {
         |_| revisions.replace_with(|last| *last + 1),
     );
     let run = use_tasks(&draft, revision, results.dispatcher());
-    let planner = Planner {
-        results: Results::clone(&results),
-        revision,
-        run,
-    };
     let question = match shared.route.view {
         _ if shared.spec.is_none() => None,
         View::Plan => Some(draft.tab),
         View::Compare => Some(Question::Comparison),
         _ => None,
+    };
+    let planner = Planner {
+        results: Results::clone(&results),
+        question,
+        revision,
+        run,
     };
     let (run, missing) = (
         planner.run.clone(),

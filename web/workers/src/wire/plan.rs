@@ -233,3 +233,15 @@ pub enum Finding {
     /// With the name, the share that moves and the picture of each algorithm that could place the keys.
     Comparison(Comparison, Vec<(String, f64, Placement)>),
 }
+
+impl Finding {
+    /// Returns the answer in words.
+    pub fn summary(&self) -> &str {
+        match self {
+            Self::Migration(plan, _) => &plan.summary,
+            Self::Failures(failures) => &failures.summary,
+            Self::Balance(balance) => &balance.summary,
+            Self::Comparison(comparison, _) => &comparison.summary,
+        }
+    }
+}
