@@ -2,7 +2,7 @@
 
 import { inflateSync } from 'node:zlib';
 
-import { expect, test } from './support/plan.mjs';
+import { expect, file, test } from './support/plan.mjs';
 import { runLink } from './support/run-link.mjs';
 
 const TWEMPROXY = `# owner: alice
@@ -14,6 +14,12 @@ cache:
     - 10.0.0.2:6379:2 two
     - 10.0.0.3:6379:1 three
 `;
+
+/** Returns the JSON of the plan in an address, if it has one. */
+function planIn(url) {
+  const packed = url.match(/#plan\d\.([^.]+)/)?.[1];
+  return packed ? inflateSync(Buffer.from(packed, 'base64url')).toString() : '';
+}
 
 test('Back and Forward move between views and keep the run', { tag: '@long' }, async ({ cluster, page }) => {
   await cluster.open();
@@ -42,9 +48,57 @@ test('a reload keeps the plan', { tag: ['@long', '@ci'] }, async ({ plan, page }
   await plan.text.fill(TWEMPROXY);
   await plan.addNode();
   const before = await plan.json();
+  await expect.poll(() => planIn(page.url())).toContain('"Add"');
+  expect(planIn(page.url())).not.toMatch(/hunter2|alice/);
   await page.reload();
   await expect(plan.text).toHaveValue(TWEMPROXY);
   expect(await plan.json()).toEqual(before);
+});
+
+test('the address of an opened plan keeps it, with later changes', { tag: '@long' }, async ({ plan, page }) => {
+  await plan.open();
+  await plan.text.fill(TWEMPROXY);
+  await plan.addNode();
+  await plan.follow(await plan.copyLink());
+  await plan.click('Remove two');
+  const before = await plan.json();
+  await expect.poll(() => planIn(page.url())).toContain('"Remove"');
+  await plan.follow(new URL(page.url()).hash);
+  expect(await plan.json()).toEqual(before);
+  await plan.role('link', 'Cluster').click();
+  await expect(page).toHaveURL(/#v3\./);
+});
+
+test('a link reads its key file as before, and says when keys differ', { tag: '@long' }, async ({ plan, page }) => {
+  const rows = Array.from({ length: 300 }, (_, index) => `u${index},${index}@example.org,${(index * 7) % 40}`);
+  const users = ['user_id,email,hits', ...rows].join('\n');
+  await plan.open();
+  await plan.use(file('users.csv', users));
+  await plan.choose('Key column', 'email');
+  await plan.addNode('extra');
+  await expect(plan.results).toContainText('@example.org');
+  await plan.role('link', 'Cluster').click();
+  await plan.tab('Nodes');
+  await plan.click('Add node');
+  await plan.finish();
+  await plan.click('Crash node-3');
+  const digest = await plan.digest();
+  await plan.role('link', 'Plan').click();
+  await plan.answered();
+  const planned = await plan.json();
+
+  await plan.follow(await plan.copyLink());
+  const notice = page.getByRole('alert');
+  await expect(notice).toContainText('300 keys from users.csv');
+  await plan.load(file('users.csv', users.replace(',7\n', ',8\n')));
+  await expect(notice).toContainText('Yours differ in their request counts');
+  await plan.load(file('other.txt', 'ada\nben'));
+  await expect(notice).toContainText('Yours differ: you have 2');
+  await plan.use(file('users (1).csv', users));
+  await expect(notice).toBeHidden();
+  expect(await plan.json()).toEqual(planned);
+  await plan.role('link', 'Cluster').click();
+  expect(await plan.digest()).toBe(digest);
 });
 
 test('a link carries the step of a chapter, and the prediction', { tag: '@long' }, async ({ cluster }) => {

@@ -5,8 +5,10 @@
 mod browser_history;
 mod file_drop;
 mod header;
+mod kept;
 mod keyboard;
 mod link;
+mod missing_keys;
 mod navigation;
 mod shortcuts;
 mod starting;
@@ -22,6 +24,7 @@ use self::file_drop::FileDrop;
 use self::header::Header;
 use self::keyboard::use_shortcuts;
 use self::link::{AddressBar, CopyLink};
+use self::missing_keys::MissingKeysNotice;
 use self::navigation::ViewSlot;
 use self::shortcuts::Shortcuts;
 use self::stopped::Stopped;
@@ -182,6 +185,7 @@ fn Page(props: &FrameProps) -> Html {
             if !is_embedded { <Header ..props.throttled() /> }
             <main class={is_lesson.then_some("course")} data-run={state.generation.to_string()} data-ready={state.nodes.get().is_some().to_string()} data-busy={(state.is_busy() || is_opening).to_string()}>
                 <AddressBar ..link::Props::new(props.throttled()) />
+                <MissingKeysNotice />
                 if let Some(error) = state.download_error().filter(|_| uses_keys) {
                     <DownloadNotice subject="The sample keys are missing." error={error.clone()} on_retry={move |()| engine.retry_download()} />
                 }

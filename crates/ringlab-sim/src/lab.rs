@@ -57,6 +57,7 @@ use self::protocol::{
 };
 use self::replay::Replay;
 use self::run::{Rejection, command_label};
+pub use self::timeline::SavedTimeline;
 use self::timeline::Timeline;
 use self::undo::Undone;
 use self::view::View;

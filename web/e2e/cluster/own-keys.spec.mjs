@@ -46,6 +46,26 @@ test('pasted keys move by name, survive a reload, and enter a link only on reque
   await expect(page.getByRole('alert')).toContainText('This link uses 3 keys');
 });
 
+test('other pasted keys do not pass for those of a link', LONG, async ({ cluster, page }) => {
+  await paste(cluster, 'apple\nguava\nlychee');
+  await expect(page.locator(NAMES)).toHaveCount(3);
+  await cluster.click('Add node');
+  const link = await cluster.copyLink();
+  await paste(cluster, 'ada\nben\ncy');
+  await expect(page.locator(NAMES)).toHaveCount(3);
+  await cluster.paste(link);
+  await expect(page.getByRole('alert')).toContainText('those in this tab differ');
+  await cluster.click('Load the keys');
+  await cluster.role('textbox', 'Keys to load').fill('ada\nben\ncy');
+  await cluster.click('Load pasted keys');
+  await expect(page.getByRole('alert')).toContainText('they are as many, but other keys');
+  await cluster.click('Load the keys');
+  await cluster.role('textbox', 'Keys to load').fill('lychee\napple\nguava');
+  await cluster.click('Load pasted keys');
+  await expect(cluster.result).toContainText('guava and lychee moved from node4 to node5.');
+  await expect(page.getByRole('alert')).toBeHidden();
+});
+
 test(
   'Undo returns to pasted keys through several loads, and says when it unloads them',
   LONG,

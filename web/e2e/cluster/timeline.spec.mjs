@@ -2,6 +2,7 @@
 
 import { expect, test } from '../support/cluster.mjs';
 import { expectLegible } from '../support/legible.mjs';
+import { linkText } from '../support/run-link.mjs';
 import { expectDrawn, expectTruthful } from '../support/truth.mjs';
 
 test('acting in the past starts a branch and keeps the original', { tag: '@long' }, async ({ cluster }) => {
@@ -21,6 +22,35 @@ test('acting in the past starts a branch and keeps the original', { tag: '@long'
   expect(await cluster.digest()).toBe(original);
   await cluster.click('Clear history');
   await expect(cluster.clock).toHaveText('0.000 s');
+});
+
+test('a reload keeps every branch, and a link holds one', { tag: ['@long', '@ci'] }, async ({ cluster, page }) => {
+  const crash = (seconds, node) => ({ at: seconds * 1e6, action: { Command: { Fault: { Crash: node } } } });
+  await cluster.open({ rate: 20, seconds: 4, actions: [crash(3, 3)] });
+  const original = await cluster.digest();
+  await cluster.role('slider', 'Time').fill('500');
+  await cluster.tab('Nodes');
+  await cluster.click('Crash node-5');
+  const branched = await cluster.digest();
+  await cluster.role('slider', 'Time').fill('500');
+  await expect.poll(() => JSON.parse(linkText(page.url())).at).toBe(1e6);
+  await page.reload();
+  await cluster.idle();
+  await expect(cluster.clock).toHaveText('1.000 s');
+  await expect(page.locator('.scrubber-marks span')).toHaveCount(1);
+  await cluster.copyLink();
+  await expect(page.locator('.link-note')).toContainText('The link holds one branch of 2');
+  await cluster.click('Go to latest');
+  expect(await cluster.digest()).toBe(branched);
+  await cluster.choose('Branch', '1. Original');
+  expect(await cluster.digest()).toBe(original);
+
+  // The course sets the run aside.
+  await cluster.paste('#learn/ring');
+  await expect(cluster.role('region', 'Next step')).toBeVisible();
+  await cluster.role('link', 'Cluster').click();
+  await cluster.choose('Branch', '2. Crash node-5');
+  await expect(cluster.summary).toContainText('node-5 is down.');
 });
 
 test('typing and dragging are not disturbed while time runs', { tag: '@long' }, async ({ cluster, page }) => {

@@ -3,34 +3,28 @@
 use gloo::events::EventListener;
 use gloo::timers::callback::Timeout;
 use gloo::utils::window;
-use ringlab_core::time::Instant;
-use ringlab_sim::internal::engine::protocol::KeySource;
 use yew::prelude::*;
 
 use super::browser_history::{Entry, fragment, route_of, set_fragment};
+use super::kept;
 use super::views_host::LatestPlan;
 use crate::course::progress;
-use crate::engine::state::Throttled;
+use crate::engine::state::{EngineState, Throttled};
 use crate::format::text::{plural, reason as sentence};
-use crate::hooks::{
-    Dispatch, Sender, action, prefers_details, use_channel, use_dispatch, use_engine,
-};
+use crate::hooks::{Dispatch, Sender, prefers_details, use_channel, use_dispatch, use_engine};
 use crate::linked::LinkedView;
 use crate::route::View;
 use crate::state::Action;
 use crate::ui::clipboard::{Clipboard, use_clipboard};
 use crate::ui::dom::url_for;
-use crate::ui::session;
 use crate::ui::widgets::{Notice, Tone};
 use crate::views::cluster::PanelProps;
-use crate::wire::keys::{PASTED, own_keys};
-use crate::wire::link::{LinkChannel, LinkReply, LinkRequest};
+use crate::wire::keys::own_keys;
+use crate::wire::link::{EncodedRun, Kept, LinkChannel, LinkReply, LinkRequest};
 use crate::wire::views::ToViews;
 
 /// The delay between a change and the URL update, which browsers rate-limit.
-const WRITE_DELAY_MS: u32 = 250;
-const TIME_KEY: &str = "ringlab-time";
-const KEYS_KEY: &str = "ringlab-keys";
+pub(super) const WRITE_DELAY_MS: u32 = 250;
 /// The most keys that the user is offered to put in a link.
 const LINKED_KEYS_MAX: u64 = 100;
 
@@ -57,8 +51,9 @@ impl Props {
 #[derive(PartialEq)]
 enum Problem {
     Rejected { reason: String, kept: bool },
-    KeysMissing { label: String, keys: u64 },
     TooLarge(String),
+    PlanTooLarge(String),
+    TimelineTooLarge,
     NotShared(String),
 }
 
@@ -73,15 +68,14 @@ impl Problem {
                 };
                 format!("This link cannot be opened. {} {outcome}", sentence(reason))
             }
-            Self::KeysMissing { label, keys } => format!(
-                "This link uses {} from {label}, which neither it nor this tab holds. Showing the sample until you {}.",
-                plural(*keys, "key", "keys"),
-                if label == PASTED {
-                    "paste them again"
-                } else {
-                    "load that file"
-                }
-            ),
+            Self::PlanTooLarge(reason) => {
+                format!("The address does not save this plan. {}", sentence(reason))
+            }
+            Self::TimelineTooLarge => {
+                "This tab has no room for the whole timeline. A reload would keep \
+                only this branch, without its later actions."
+                    .to_owned()
+            }
             Self::NotShared(reason) => format!("No link was copied. {}", sentence(reason)),
             Self::TooLarge(reason) => {
                 format!(
@@ -93,27 +87,38 @@ impl Problem {
     }
 }
 
+/// The part of the address before the run, in Plan and Compare.
+#[derive(Clone, Default, PartialEq)]
+struct PlanPrefix {
+    text: String,
+    /// Whether it was made from the plan in this tab, and not taken from a link.
+    is_own: bool,
+}
+
 /// Opens the URL's link, rewrites the URL after each action, and reports problems with either.
 #[component]
 pub(super) fn AddressBar(props: &Props) -> Html {
     let (dispatch, engine) = (use_dispatch(), use_engine());
-    let problem = use_state_eq(|| None);
-    let links = use_channel::<LinkChannel>({
-        let (problem, dispatch, generation) =
-            (problem.clone(), dispatch.clone(), props.state.generation);
-        move |reply| {
-            if matches!(reply, LinkReply::Accepted { paused: true, .. }) {
-                engine.pause();
-            }
-            on_reply(reply, generation, &problem, &dispatch)
+    let (problem, plan) = (use_state_eq(|| None), use_state_eq(PlanPrefix::default));
+    let shown_plan = props.view.route.view.has_plan().then(|| (*plan).clone());
+    let replies = Replies {
+        generation: props.state.generation,
+        problem: problem.clone(),
+        plan: plan.setter(),
+        shown_plan: shown_plan.clone(),
+        dispatch: dispatch.clone(),
+    };
+    let links = use_channel::<LinkChannel>(move |reply| {
+        if matches!(reply, LinkReply::Accepted { paused: true, .. }) {
+            engine.pause();
         }
+        replies.handle(reply)
     });
     let navigations = use_navigation(&links, props);
     let state = &props.state;
     let is_idle = !state.is_busy() && state.loading.is_none();
-    // Playing through the past repeats actions that the URL does not have yet.
     let is_latest = state.now >= state.frame.end;
-    use_saved_time((is_idle && is_latest).then_some(state.now));
+    kept::use_saved_time(is_idle.then_some(state.now), is_latest);
     let run = (
         state.generation,
         state.sent,
@@ -126,11 +131,11 @@ pub(super) fn AddressBar(props: &Props) -> Html {
         view: view.clone(),
         paused: props.paused,
     };
-    use_effect_with((run, navigations, is_idle, view, props.paused), move |_| {
+    let address = (run, shown_plan, view, props.paused);
+    use_effect_with((address, navigations, is_idle), move |_| {
         let write = is_idle.then(|| Timeout::new(WRITE_DELAY_MS, move || links.send(&request)));
         move || drop(write)
     });
-    let pick = action(&dispatch, Action::PickKeys(true));
     let on_close = Callback::from({
         let problem = problem.clone();
         move |()| {
@@ -138,70 +143,100 @@ pub(super) fn AddressBar(props: &Props) -> Html {
             dispatch.dispatch(Action::LinkRejected(false));
         }
     });
-    let has_sample = state
-        .spec
-        .get()
-        .is_none_or(|spec| spec.keys == KeySource::Sample);
-    match &*problem {
-        Some(Problem::KeysMissing { .. }) if !has_sample => Html::default(),
-        Some(problem) => {
-            html! {
-                <Notice tone={Tone::Bad} {on_close}>
-                    { problem.message() }
-                    if matches!(problem, Problem::KeysMissing { .. }) && props.view.route.view == View::Cluster {
-                        { " " }<button class="link" onclick={pick}>{ "Load the keys" }</button>
-                    }
-                </Notice>
-            }
+    html! {
+        if let Some(problem) = &*problem {
+            <Notice tone={Tone::Bad} {on_close}>{ problem.message() }</Notice>
         }
-        None => Html::default(),
     }
 }
 
-fn on_reply(
-    reply: LinkReply,
+/// Applies the worker's replies to the address bar and the view.
+struct Replies {
     generation: u32,
-    problem: &UseStateHandle<Option<Problem>>,
-    dispatch: &Dispatch,
-) {
-    match reply {
-        LinkReply::Accepted { view, paused, plan } => {
-            problem.set(None);
-            let view = LinkedView::parse(&view);
-            if let Some(entry) = Entry::current() {
-                Entry {
-                    route: view.route.clone(),
-                    ..entry
-                }
-                .replace();
-            }
-            dispatch.dispatch(Action::Adopt(view, generation));
-            dispatch.dispatch(Action::Pause(paused));
-            if let Some(plan) = plan {
-                ToViews::Plan(plan).send();
-            }
-        }
-        LinkReply::KeysMissing { label, keys } => {
-            problem.set(Some(Problem::KeysMissing { label, keys }))
-        }
-        LinkReply::Rejected { reason, kept } => {
-            if kept {
-                dispatch.dispatch(Action::LinkRejected(true));
-            } else {
-                dispatch.dispatch(Action::LeaveCourse);
-            }
-            problem.set(Some(Problem::Rejected { reason, kept }))
-        }
-        LinkReply::Keep(keys) => session::save_text(KEYS_KEY, &keys),
-        LinkReply::Encoded(Err(reason)) => problem.set(Some(Problem::TooLarge(reason))),
-        LinkReply::Encoded(Ok(fragment)) => {
-            if matches!(**problem, Some(Problem::TooLarge(_))) {
+    problem: UseStateHandle<Option<Problem>>,
+    plan: UseStateSetter<PlanPrefix>,
+    /// `None` outside Plan and Compare.
+    shown_plan: Option<PlanPrefix>,
+    dispatch: Dispatch,
+}
+
+impl Replies {
+    fn handle(&self, reply: LinkReply) {
+        let Self {
+            problem, dispatch, ..
+        } = self;
+        match reply {
+            LinkReply::Accepted {
+                view,
+                paused,
+                plan,
+                plan_prefix,
+            } => {
                 problem.set(None);
+                let view = LinkedView::parse(&view);
+                if let Some(entry) = Entry::current() {
+                    Entry {
+                        route: view.route.clone(),
+                        ..entry
+                    }
+                    .replace();
+                }
+                dispatch.dispatch(Action::Adopt(view, self.generation));
+                dispatch.dispatch(Action::Pause(paused));
+                if !plan_prefix.is_empty() {
+                    self.plan.set(PlanPrefix {
+                        text: plan_prefix,
+                        is_own: plan.is_none(),
+                    });
+                }
+                if let Some(plan) = plan {
+                    kept::save_plan_prefix("");
+                    ToViews::Plan(plan).send();
+                }
             }
-            set_fragment(&fragment);
+            LinkReply::Rejected { reason, kept } => {
+                if kept {
+                    dispatch.dispatch(Action::LinkRejected(true));
+                } else {
+                    dispatch.dispatch(Action::LeaveCourse);
+                }
+                problem.set(Some(Problem::Rejected { reason, kept }))
+            }
+            LinkReply::Keep(keys) => kept::save_keys(&keys),
+            LinkReply::Encoded(Err(reason)) => problem.set(Some(Problem::TooLarge(reason))),
+            LinkReply::Encoded(Ok(run)) => self.write(run),
+            LinkReply::PlanEncoded(prefix) => {
+                match &prefix {
+                    Err(reason) => problem.set(Some(Problem::PlanTooLarge(reason.clone()))),
+                    Ok(_) if matches!(**problem, Some(Problem::PlanTooLarge(_))) => {
+                        problem.set(None)
+                    }
+                    Ok(_) => {}
+                }
+                self.plan.set(PlanPrefix {
+                    text: prefix.unwrap_or_default(),
+                    is_own: true,
+                });
+            }
+            LinkReply::Shared(Err(reason)) => problem.set(Some(Problem::NotShared(reason))),
+            LinkReply::Shared(Ok(_)) | LinkReply::KeysMissing(_) => {}
         }
-        LinkReply::Shared(Err(reason)) => problem.set(Some(Problem::NotShared(reason))),
-        LinkReply::Shared(Ok(_)) => {}
+    }
+
+    fn write(&self, EncodedRun { fragment, timeline }: EncodedRun) {
+        let plan = self.shown_plan.clone().unwrap_or_default();
+        set_fragment(&format!("{}{fragment}", plan.text));
+        if plan.is_own {
+            kept::save_plan_prefix(&plan.text);
+        }
+        if !kept::save_timeline(timeline.as_deref()) {
+            self.problem.set(Some(Problem::TimelineTooLarge));
+        } else if matches!(
+            *self.problem,
+            Some(Problem::TooLarge(_) | Problem::TimelineTooLarge)
+        ) {
+            self.problem.set(None);
+        }
     }
 }
 
@@ -228,15 +263,10 @@ fn use_navigation(links: &Sender<LinkChannel>, props: &Props) -> u32 {
             .filter(|_| resumes)
             .map(|place| place.to_string())
             .or(link);
-        let left = session::load::<(String, Instant)>(TIME_KEY).filter(|_| is_return);
-        let at = left
-            .filter(|(saved, _)| Some(saved) == link.as_ref())
-            .map(|(_, at)| at);
         links.send(&LinkRequest::Open {
             fragment: link.unwrap_or_default(),
-            at,
             leaving: None,
-            kept_keys: session::load_text(KEYS_KEY).filter(|_| is_return),
+            kept: is_return.then(kept::load).unwrap_or_default(),
             student: progress::student_at(&fragment()),
         });
         let mut count = 0;
@@ -251,16 +281,19 @@ fn use_navigation(links: &Sender<LinkChannel>, props: &Props) -> u32 {
                 current.replace();
                 dispatch.dispatch(Action::Navigate(route));
             } else {
-                let kept_keys = entry.as_ref().and_then(|_| session::load_text(KEYS_KEY));
+                // The time is that of an earlier visit to the page.
+                let kept = entry.as_ref().map(|_| Kept {
+                    at: None,
+                    ..kept::load()
+                });
                 current = entry.unwrap_or_else(|| Entry::start(current.route.clone()));
                 current.replace();
                 let leaving = shown.borrow().clone();
                 links.send(&LinkRequest::Open {
                     student: progress::student_at(&fragment),
                     fragment,
-                    at: None,
                     leaving,
-                    kept_keys,
+                    kept: kept.unwrap_or_default(),
                 });
             }
             count += 1;
@@ -278,20 +311,6 @@ fn use_navigation(links: &Sender<LinkChannel>, props: &Props) -> u32 {
         }
     });
     *navigations
-}
-
-/// Saves the time when the page is left, because the URL follows the actions and not the clock.
-#[hook]
-fn use_saved_time(now: Option<Instant>) {
-    let latest = use_mut_ref(|| None);
-    latest.replace(now);
-    use_effect_with((), move |()| {
-        let listener = EventListener::new(&window(), "pagehide", move |_| {
-            let now = *latest.borrow();
-            session::save(TIME_KEY, &now.map(|now| (fragment(), now)));
-        });
-        move || drop(listener)
-    });
 }
 
 /// Renders the button that copies a link to this moment of the run, and to the plan if one is shown.
@@ -316,7 +335,7 @@ pub(super) fn CopyLink(props: &Props) -> Html {
     let latest = use_context::<LatestPlan>().expect("App provides the plan");
     let (route, paused) = (&props.view.route, props.paused);
     let view = props.view.to_string();
-    let has_plan = matches!(route.view, View::Plan | View::Compare);
+    let has_plan = route.view.has_plan();
 
     let close = Callback::from({
         let copied = copied.setter();
@@ -327,7 +346,8 @@ pub(super) fn CopyLink(props: &Props) -> Html {
         move |_| close.emit(())
     });
     let own = props.state.spec.get().and_then(|spec| own_keys(&spec.keys));
-    let note = own.zip(*copied);
+    let branch_note = branch_note(&props.state);
+    let note = copied.filter(|_| own.is_some() || branch_note.is_some());
     let share = Callback::from(move |has_keys| {
         copied.set(Some(has_keys));
         let plan = latest.0.borrow().clone().filter(|_| has_plan);
@@ -345,12 +365,29 @@ pub(super) fn CopyLink(props: &Props) -> Html {
             <button class="button" onclick={share.reform(|_| false)} {title} aria-live="polite">
                 { if is_copied { "Link copied" } else { "Copy link" } }
             </button>
-            if let Some(((_, keys), has_keys)) = note {
-                <div class="link-note"><Notice on_close={close}>{ keys_note(keys, has_keys, &share) }</Notice></div>
+            if let Some(has_keys) = note {
+                <div class="link-note">
+                    <Notice on_close={close}>
+                        if let Some(text) = branch_note { <p>{ text }</p> }
+                        if let Some((_, keys)) = own { <p>{ keys_note(keys, has_keys, &share) }</p> }
+                    </Notice>
+                </div>
             }
             { fallback }
         </>
     }
+}
+
+/// Says which part of the timeline the link holds, unless it holds all of it.
+fn branch_note(state: &EngineState) -> Option<String> {
+    let is_rewound = state.now < state.frame.end && state.frame.seeking.is_none();
+    let part = match (state.frame.branches.len(), is_rewound) {
+        (..=1, false) => return None,
+        (..=1, true) => "the run up to the time shown, and nothing after it".to_owned(),
+        (all, false) => format!("one branch of {all}: the one shown"),
+        (all, true) => format!("one branch of {all}: the one shown, up to the time shown"),
+    };
+    Some(format!("The link holds {part}."))
 }
 
 /// Says whether the link has the user's keys, and offers to add a few.

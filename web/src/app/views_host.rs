@@ -3,18 +3,20 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
+use gloo::timers::callback::Timeout;
 use ringlab_sim::internal::engine::protocol::Command;
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
-use crate::hooks::{use_dispatch, use_engine, use_shared};
+use super::link::WRITE_DELAY_MS;
+use crate::hooks::{use_channel, use_dispatch, use_engine, use_shared};
 use crate::route::{Route, View};
 use crate::state::Action;
 use crate::views::download_notice::DownloadNotice;
 use crate::wire::DownloadError;
-use crate::wire::link::SharedPlan;
+use crate::wire::link::{LinkChannel, LinkRequest, SharedPlan};
 use crate::wire::views::{FromViews, ToViews};
 
 /// The id of the element in which the second application renders.
@@ -44,12 +46,38 @@ enum Status {
     Running,
 }
 
+/// Has the worker encode the plan for the address bar while it `is_shown`. Returns the callback that
+/// takes each new plan.
+#[hook]
+fn use_plan_in_address(plan: LatestPlan, is_shown: bool) -> Callback<Box<SharedPlan>> {
+    let links = use_channel::<LinkChannel>(drop);
+    let (edits, revision) = (use_mut_ref(|| 0_u32), use_state(|| 0));
+    let latest = plan.clone();
+    use_effect_with((*revision, is_shown), move |_| {
+        let send = move || {
+            if let Some(plan) = latest.0.borrow().clone() {
+                links.send(&LinkRequest::EncodePlan(plan));
+            }
+        };
+        let timer = is_shown.then(|| Timeout::new(WRITE_DELAY_MS, send));
+        move || drop(timer)
+    });
+    Callback::from(move |new| {
+        plan.0.replace(Some(new));
+        *edits.borrow_mut() += 1;
+        revision.set(*edits.borrow());
+    })
+}
+
 #[component]
 pub(super) fn ViewsHost() -> Html {
     let (shared, engine, dispatch) = (use_shared(), use_engine(), use_dispatch());
     let plan = use_context::<LatestPlan>().expect("App provides the plan");
     let status = use_state_eq(|| Status::Absent);
     let is_shown = matches!(shared.route.view, View::Plan | View::Compare | View::Live);
+
+    let has_run = shared.spec.is_some();
+    let on_plan = use_plan_in_address(plan, has_run && shared.route.view.has_plan());
 
     let setter = status.setter();
     use_effect_with(is_shown && *status == Status::Absent, move |&is_due| {
@@ -70,7 +98,7 @@ pub(super) fn ViewsHost() -> Html {
     });
     use_effect_with((), move |()| {
         let listener = FromViews::listen(move |message| match message {
-            FromViews::Plan(latest) => drop(plan.0.replace(Some(latest))),
+            FromViews::Plan(latest) => on_plan.emit(latest),
             FromViews::Simulate(spec) => {
                 engine.set_rules(None);
                 engine.send(Command::Open(spec));

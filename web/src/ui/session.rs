@@ -23,11 +23,19 @@ pub(crate) fn save(name: &str, value: &impl Serialize) {
     }
 }
 
-/// Saves `text`. If the browser refuses it, no earlier value is left to be mistaken for it.
-pub(crate) fn save_text(name: &str, text: &str) {
-    if let Some(storage) = storage()
-        && storage.set_item(name, text).is_err()
-    {
+/// Saves `text`, and returns `false` if the storage is full. No earlier value is then left to be
+/// mistaken for it.
+pub(crate) fn save_text(name: &str, text: &str) -> bool {
+    let is_full = storage().is_some_and(|storage| storage.set_item(name, text).is_err());
+    if is_full {
+        remove(name);
+    }
+    !is_full
+}
+
+pub(crate) fn remove(name: &str) {
+    if let Some(storage) = storage() {
+        // This cannot fail.
         let _ = storage.remove_item(name);
     }
 }

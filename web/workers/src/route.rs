@@ -51,6 +51,12 @@ impl View {
         }
     }
 
+    /// Returns whether the view shows the plan, so that its link holds that too.
+    #[must_use]
+    pub const fn has_plan(self) -> bool {
+        matches!(self, Self::Plan | Self::Compare)
+    }
+
     /// Returns the view's name in links and element ids.
     #[must_use]
     pub fn slug(self) -> String {

@@ -4,16 +4,20 @@
 mod challenge;
 mod course;
 mod downloads;
+mod identities;
 mod job;
 mod state;
 mod loading;
 mod marking;
 mod link;
 mod live;
+mod missing_keys;
+mod packing;
 mod parked;
 mod plan;
 mod planner;
 mod refusal;
+mod saved_run;
 mod scope;
 mod service;
 pub mod testing;
@@ -51,7 +55,7 @@ pub fn start() {
             if link::is_run_file(file) {
                 link::open_file(&worker, file.clone());
             } else {
-                loading::load_file(&worker, file.clone(), Default::default());
+                loading::load_file(&worker, file.clone(), None);
             }
         } else if let Some(bytes) = data.dyn_ref::<Uint8Array>()
             && let Some(message) = decode(&bytes.to_vec())

@@ -5,6 +5,7 @@
 
 mod branch;
 mod checkpoints;
+mod saved;
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -15,6 +16,7 @@ use ringlab_core::time::Instant;
 pub(super) use self::branch::Branch;
 use self::branch::Position;
 use self::checkpoints::Checkpoints;
+pub use self::saved::SavedTimeline;
 use super::protocol::{Action, BranchId, BranchInfo, LabError, Link, TIME_MAX, TimedAction};
 use super::run::{Rejection, Run, describe};
 use crate::engine::protocol::{Command, CommandError};

@@ -16,19 +16,20 @@ impl Channel for LinkChannel {
 
 #[derive(Serialize, Deserialize)]
 pub enum LinkRequest {
-    /// Opens a URL fragment, or the default cluster if it is empty. The run continues to `at`.
+    /// Opens a URL fragment, or the default cluster if it is empty.
     Open {
         fragment: String,
-        at: Option<Instant>,
         /// The view of the run that is being left, if there is one.
         leaving: Option<String>,
         /// The name for a challenge that has none.
         student: String,
-        /// The last [`LinkReply::Keep`], if the tab returns to a run of its own.
-        kept_keys: Option<String>,
+        /// Empty unless the tab returns to a run of its own.
+        kept: Kept,
     },
     /// Encodes the run so far, for the address bar.
     Encode { view: String, paused: bool },
+    /// Encodes a plan, for the address bar. An invalid topology gets no reply.
+    EncodePlan(Box<SharedPlan>),
     /// Encodes the run and the plan, for the clipboard.
     Share {
         /// Whether the user asked for their keys to be in the link.
@@ -39,28 +40,75 @@ pub enum LinkRequest {
     },
 }
 
+/// What a tab has kept beside the fragment that it returns to.
+#[derive(Default, Serialize, Deserialize)]
+pub struct Kept {
+    /// The last [`LinkReply::Keep`].
+    pub keys: Option<String>,
+    /// The timeline that was [encoded](LinkReply::Encoded) with the fragment.
+    pub timeline: Option<String>,
+    /// The time that the run had reached since.
+    pub at: Option<Instant>,
+    /// The prefix of the plan that the tab still has as it was typed.
+    pub plan_prefix: Option<String>,
+}
+
 #[derive(Serialize, Deserialize)]
 pub enum LinkReply {
     /// The link is valid, and its keys are loading.
     Accepted {
         view: String,
         paused: bool,
+        /// The link's plan, unless the tab has kept it.
         plan: Option<Box<SharedPlan>>,
+        /// The part of the fragment before the run. It is empty without a plan.
+        plan_prefix: String,
     },
-    /// The link needs a key file that is not loaded, so the sample stands in for it.
-    KeysMissing { label: String, keys: u64 },
+    /// The link's keys are not loaded, or with `None` are no longer waited for.
+    KeysMissing(Option<WantedKeys>),
     /// The link is invalid. `kept` says whether a cluster was already open.
     Rejected { reason: String, kept: bool },
     /// The user's keys, for the tab to keep across a reload. Empty if they are too many.
     Keep(String),
     /// The fragment for the address bar, or why the run does not fit in one.
-    Encoded(Result<String, String>),
+    Encoded(Result<EncodedRun, String>),
+    /// What a plan puts before the run in the address bar, or why it does not fit.
+    PlanEncoded(Result<String, String>),
     /// The fragment for the clipboard, or why there is none.
     Shared(Result<String, String>),
 }
 
+#[derive(Serialize, Deserialize)]
+pub struct EncodedRun {
+    pub fragment: String,
+    /// The other branches and the later actions, if there are any, for the tab to keep.
+    pub timeline: Option<String>,
+}
+
+/// The user's keys that a link needs.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub struct WantedKeys {
+    pub label: String,
+    pub keys: u64,
+    /// How the tab's keys differ from them, if it has any.
+    pub difference: Option<Difference>,
+}
+
+/// How some keys differ from those of a link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Difference {
+    /// There are this many instead.
+    Count(u64),
+    /// There are as many, but they are others.
+    Keys,
+    /// They are the same, with other request counts or sizes.
+    Loads,
+    /// Their file has another name, and the link has no fingerprint.
+    FileName,
+}
+
 /// The plan in a link. Links store it by field and variant name, so a rename breaks them.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct SharedPlan {
     pub inputs: Inputs,
     pub tab: Question,

@@ -8,19 +8,19 @@ use ringlab_core::keyspace::Keyspace;
 use ringlab_sim::internal::dataset::packed::{pack, unpack};
 use ringlab_sim::internal::engine::protocol::KeySource;
 use ringlab_sim::internal::lab::protocol::{FILE_BYTES_MAX, FILE_EXTENSION, Link, LinkError};
-use ringlab_sim::internal::spec::Write;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::File;
 
 use super::course::{for_student, named};
 use super::plan;
 use super::planner::ToPlanner;
+use super::saved_run::{SavedRun, pack_timeline, unpack_timeline};
 use super::service::Service;
 use super::state::WorkerState;
 use crate::curriculum::address::Address;
 use crate::setup::{NEW, first_visit};
 use crate::wire::keys::own_keys;
-use crate::wire::link::{LinkChannel, LinkReply, LinkRequest, SharedPlan};
+use crate::wire::link::{EncodedRun, Kept, LinkChannel, LinkReply, LinkRequest, SharedPlan};
 
 #[derive(Default)]
 pub(super) struct Links {
@@ -41,57 +41,60 @@ impl Links {
     }
 }
 
-/// Returns the keys that the tab kept, if they are those of `source`.
-fn restore_keys(kept: &str, source: &KeySource) -> Option<Keyspace> {
-    let ((packed, name), (label, count)) = kept.split_once(' ').zip(own_keys(source))?;
-    unpack(packed).filter(|keys| name == label && keys.total().keys == count)
+/// Gives the worker the keys that the tab kept, if `link` needs keys that the worker lacks.
+fn restore_keys(worker: &WorkerState, kept: &str, link: &Link) -> Option<()> {
+    own_keys(&link.spec.keys).filter(|_| worker.cached_keys(link).is_none())?;
+    let (packed, label) = kept.split_once(' ')?;
+    let keyspace = unpack(packed)?;
+    let (label, keys) = (label.to_owned(), keyspace.total().keys);
+    worker.cache_keys(KeySource::Own { label, keys }, Arc::new(keyspace));
+    Some(())
 }
 
 impl Service for Links {
     type Channel = LinkChannel;
 
     fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, request: LinkRequest) {
-        let run = |view, paused, has_keys: bool| {
-            let mut link = worker.link()?;
+        let encode = |mut link: Link, view, paused, has_keys: bool| {
             (link.view, link.paused) = (view, paused);
-            if has_keys {
-                link.keys = pack(&*worker.keys()?);
-            }
-            Some(link.to_fragment().map_err(|error| error.to_string()))
+            link.keys = worker
+                .keys()
+                .filter(|_| has_keys)
+                .and_then(|keys| pack(&keys));
+            link.key_identity.take_if(|_| link.keys.is_some());
+            link.to_fragment().map_err(|error| error.to_string())
         };
         match request {
             LinkRequest::Open { fragment, .. } if fragment.is_empty() => {
-                worker.load_and_open(first_visit().0, None);
+                worker.load_and_open(first_visit().0.into());
             }
             LinkRequest::Open {
                 fragment,
-                at,
                 leaving,
                 student,
-                kept_keys,
+                kept,
             } => {
                 worker.starts_over.set(fragment == NEW);
                 if let Some(view) = leaving {
                     worker.park(&view);
                 }
-                let parked = worker.parked.borrow().find(&fragment);
-                match parked.map_or_else(|| decode(&fragment), |link| Ok((link, None))) {
-                    Ok((mut link, plan)) => {
-                        link.at = link.at.max(at.unwrap_or_default());
-                        if let Some(keys) =
-                            kept_keys.and_then(|kept| restore_keys(&kept, &link.spec.keys))
-                        {
-                            worker.cache_keys(link.spec.keys.clone(), Arc::new(keys));
-                        }
-                        open(worker, for_student(link, student), plan);
-                    }
-                    Err(error) => reject(worker, error.to_string()),
+                if let Err(error) = open_fragment(worker, &fragment, student, kept) {
+                    reject(worker, error.to_string());
                 }
             }
             LinkRequest::Encode { view, paused } => {
-                if let Some(fragment) = run(view, paused, worker.has_linked_keys()) {
+                if let Some(SavedRun { link, timeline }) = worker.run() {
                     self.keep_keys(worker);
-                    Self::reply(&LinkReply::Encoded(fragment));
+                    let fragment = encode(link, view, paused, worker.has_linked_keys());
+                    Self::reply(&LinkReply::Encoded(fragment.map(|fragment| EncodedRun {
+                        fragment,
+                        timeline: timeline.as_ref().map(pack_timeline),
+                    })));
+                }
+            }
+            LinkRequest::EncodePlan(plan) => {
+                if let Some(spec) = worker.spec() {
+                    worker.planner.send(ToPlanner::Encode { plan, spec }, None);
                 }
             }
             LinkRequest::Share {
@@ -99,15 +102,49 @@ impl Service for Links {
                 view,
                 paused,
                 plan,
-            } => match (run(view, paused, has_keys), plan.zip(worker.spec())) {
-                (Some(Ok(run)), Some((plan, spec))) => worker
-                    .planner
-                    .send(ToPlanner::Share { plan, spec, run }, None),
-                (Some(fragment), _) => Self::reply(&LinkReply::Shared(fragment)),
-                (None, _) => {}
-            },
+            } => {
+                let run = worker
+                    .link()
+                    .map(|link| encode(link, view, paused, has_keys));
+                match (run, plan.zip(worker.spec())) {
+                    (Some(Ok(run)), Some((plan, spec))) => worker
+                        .planner
+                        .send(ToPlanner::Share { plan, spec, run }, None),
+                    (Some(fragment), _) => Self::reply(&LinkReply::Shared(fragment)),
+                    (None, _) => {}
+                }
+            }
         }
     }
+}
+
+fn open_fragment(
+    worker: &Rc<WorkerState>,
+    fragment: &str,
+    student: String,
+    kept: Kept,
+) -> Result<(), LinkError> {
+    let parked = worker.parked.borrow().find(fragment);
+    let (mut run, plan) = match parked {
+        Some(run) => (run, None),
+        None => {
+            let (link, plan) = decode(fragment)?;
+            let timeline = kept.timeline.as_deref().and_then(unpack_timeline);
+            (SavedRun { link, timeline }, plan)
+        }
+    };
+    // The time may be later than actions that only the timeline holds.
+    if kept.timeline.is_none() || run.timeline.is_some() {
+        run.link.at = run.link.at.max(kept.at.unwrap_or_default());
+    }
+    if let Some(keys) = &kept.keys {
+        restore_keys(worker, keys, &run.link);
+    }
+    run.link = for_student(run.link, student);
+    let prefix = plan::link::prefix_of(fragment);
+    let plan = plan.filter(|_| kept.plan_prefix.as_deref() != Some(prefix));
+    open(worker, run, plan, prefix);
+    Ok(())
 }
 
 /// Returns whether a file holds a run that was too long for a link, rather than keys.
@@ -128,7 +165,7 @@ pub(super) fn open_file(worker: &Rc<WorkerState>, file: File) {
             .ok()
             .and_then(|text| text.as_string());
         match text.as_deref().map(Link::from_file) {
-            Some(Ok(link)) => open(&worker, link, None),
+            Some(Ok(link)) => open(&worker, link.into(), None, ""),
             Some(Err(LinkError::Broken)) => reject(
                 &worker,
                 format!("the file {} is incomplete or has been changed", file.name()),
@@ -150,26 +187,21 @@ pub(super) fn decode(fragment: &str) -> Result<(Link, Option<SharedPlan>), LinkE
     Ok((Link::from_fragment(run)?, plan))
 }
 
-fn open(worker: &Rc<WorkerState>, mut link: Link, plan: Option<SharedPlan>) {
+fn open(worker: &Rc<WorkerState>, mut run: SavedRun, plan: Option<SharedPlan>, plan_prefix: &str) {
     Links::reply(&LinkReply::Accepted {
-        view: link.view.clone(),
-        paused: link.paused,
+        view: run.link.view.clone(),
+        paused: run.link.paused,
         plan: plan.map(Box::new),
+        plan_prefix: plan_prefix.to_owned(),
     });
-    if let Some(keys) = link.keys.take().as_deref().and_then(unpack) {
+    if let Some(keys) = run.link.keys.take().as_deref().and_then(unpack) {
         let keys = Arc::new(keys);
         worker.linked_keys.replace(Arc::downgrade(&keys));
-        worker.cache_keys(link.spec.keys.clone(), keys);
+        worker.cache_keys(run.link.spec.keys.clone(), keys);
+        // Plan would read that file again for some topologies, in place of these keys.
+        worker.last_file.take();
     }
-    let missing = match link.spec.keys.clone() {
-        small if small == KeySource::small_sample() => None,
-        KeySource::Own { label, keys } if worker.cached_keys(&link.spec.keys).is_none() => {
-            Links::reply(&LinkReply::KeysMissing { label, keys });
-            Some(MissingKeys::take_from(&mut link))
-        }
-        _ => None,
-    };
-    worker.load_and_open(link, missing);
+    worker.load_and_open(run);
 }
 
 /// Reports a bad link. The open cluster is kept; without one, the default opens.
@@ -177,32 +209,6 @@ pub(super) fn reject(worker: &Rc<WorkerState>, reason: String) {
     let kept = worker.keys().is_some();
     Links::reply(&LinkReply::Rejected { reason, kept });
     if !kept {
-        worker.load_and_open(first_visit().0, None);
-    }
-}
-
-/// The parts of a link that wait for the user to load its key file.
-pub(super) struct MissingKeys {
-    pub(super) keys: KeySource,
-    writes: Vec<Write>,
-}
-
-impl MissingKeys {
-    /// Makes `link` use the sample instead of its own keys.
-    fn take_from(link: &mut Link) -> Self {
-        let missing = Self {
-            keys: link.spec.keys.clone(),
-            writes: std::mem::take(&mut link.spec.writes),
-        };
-        link.set_keys(&KeySource::Sample);
-        missing
-    }
-
-    /// Puts the keys back, keeping whatever the user has done meanwhile.
-    pub(super) fn restore(&self, link: &mut Link) {
-        link.set_keys(&self.keys);
-        if link.spec.writes.is_empty() {
-            link.spec.writes.clone_from(&self.writes);
-        }
+        worker.load_and_open(first_visit().0.into());
     }
 }

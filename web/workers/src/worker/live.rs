@@ -6,7 +6,7 @@ use std::sync::Arc;
 use ringlab_core::keyspace::KeyspaceBuilder;
 
 use super::service::Service;
-use super::state::{Purpose, WorkerState};
+use super::state::WorkerState;
 use crate::wire::live::{LiveChannel, Rehearsal};
 
 #[derive(Default)]
@@ -21,13 +21,9 @@ impl Service for Rehearsals {
             // Valkey allows empty and huge keys, which a sample can do without.
             keyspace.push(&key, 1, Some(bytes)).ok();
         }
-        let source = link.spec.keys.clone();
-        worker.cancel();
-        worker.install_keys(
-            &Purpose::Open(Rc::new(link)),
-            source,
-            Arc::new(keyspace.finish()),
-        );
+        worker.cache_keys(link.spec.keys.clone(), Arc::new(keyspace.finish()));
+        worker.last_file.take();
+        worker.load_and_open(link.into());
         Self::reply(&());
     }
 }

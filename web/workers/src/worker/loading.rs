@@ -8,6 +8,7 @@ use ringlab_sim::internal::dataset::keyfile::{FILE_BYTES_MAX, KeyFile};
 use ringlab_sim::internal::dataset::loading::{ImportReport, Loaded, Loader, Loading};
 use ringlab_sim::internal::dataset::reader::{Options, ReadError, Reader, Report};
 use ringlab_sim::internal::engine::protocol::KeySource;
+use ringlab_sim::internal::lab::protocol::Fingerprint;
 use ringlab_sim::internal::lab::words;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
@@ -16,7 +17,7 @@ use web_sys::{File, ReadableStream, ReadableStreamDefaultReader};
 use super::service::Service;
 use super::state::{Purpose, WorkerState};
 use super::{downloads, refusal, scope, transcoder};
-use crate::wire::keys::{KeysChannel, KeysRequest, Reading};
+use crate::wire::keys::{KeysChannel, KeysRequest, PASTED, Reading, own_keys};
 use crate::wire::{DownloadError, FromWorker, LoadOutcome, LoadingState, SAMPLE_NAME};
 
 /// The length of a time slice, which bounds how long a poll waits.
@@ -52,10 +53,17 @@ impl Service for KeyFiles {
     fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, request: KeysRequest) {
         let (file, reading) = worker.last_file.borrow().clone().unzip();
         match (request, file) {
-            (KeysRequest::Reread(options), Some(file)) => load_file(worker, file, options),
+            (KeysRequest::Reread(options), Some(file)) => load_file(worker, file, Some(options)),
             _ => Self::reply(&reading),
         }
     }
+}
+
+/// The outcome of reading a file with some options.
+struct Attempt {
+    options: Options,
+    report: Report,
+    loaded: Result<Loaded, LoadError>,
 }
 
 /// A load in progress.
@@ -66,13 +74,20 @@ struct Task {
     slice_start_ms: f64,
 }
 
-/// Starts loading the user's file.
-pub(super) fn load_file(worker: &Rc<WorkerState>, file: File, options: Options) {
+/// Starts loading the user's file, with the `options` that they have chosen.
+pub(super) fn load_file(worker: &Rc<WorkerState>, file: File, options: Option<Options>) {
     let mut task = Task::new(worker, file.name());
     spawn_local(async move {
         let label = task.label.clone();
-        let mut keys = key_file(&label, Some(file.size() as u64), options.clone());
-        let loaded = task.read(&file.stream(), &mut keys).await;
+        let attempt = match options {
+            Some(options) => task.read_file(&file, options).await,
+            None => task.read_new_file(&file).await,
+        };
+        let Attempt {
+            options,
+            report,
+            loaded,
+        } = attempt;
         if task.worker.is_current(task.task_id) {
             let remedies = match &loaded {
                 Err(LoadError::Refused(error, report)) => {
@@ -83,10 +98,11 @@ pub(super) fn load_file(worker: &Rc<WorkerState>, file: File, options: Options) 
             let reading = Reading {
                 label: label.clone(),
                 options,
-                report: keys.report().clone(),
+                report,
                 remedies,
             };
             if let Ok(Loaded { keyspace, .. }) = &loaded {
+                task.worker.identities.record(keyspace, &reading.options);
                 task.worker
                     .planner
                     .attach(keyspace, reading.report.dump.clone());
@@ -161,6 +177,37 @@ impl Task {
         let file = downloads::file(&format!("{SAMPLES_FOLDER}/{}", self.label)).await;
         let file = file.map_err(LoadError::NotDownloaded)?;
         self.read(&file.stream(), &mut keys).await
+    }
+
+    async fn read_file(&mut self, file: &File, options: Options) -> Attempt {
+        let mut keys = key_file(&self.label, Some(file.size() as u64), options.clone());
+        let loaded = self.read(&file.stream(), &mut keys).await;
+        let report = keys.report().clone();
+        Attempt {
+            options,
+            report,
+            loaded,
+        }
+    }
+
+    /// Reads a file as the link that waits for keys did, if it turns out to be that link's file or
+    /// another version of it. Otherwise everything is detected.
+    async fn read_new_file(&mut self, file: &File) -> Attempt {
+        if let Some(link) = self.worker.waiting_link()
+            && let Some(identity) = &link.key_identity
+            && let Some(options) = identity.options()
+        {
+            let attempt = self.read_file(file, options).await;
+            let has_same_name = self.label != PASTED
+                && own_keys(&link.spec.keys).is_some_and(|(label, _)| label == self.label);
+            let is_linked = |loaded: &Loaded| {
+                has_same_name || Fingerprint::of(&loaded.keyspace).keys == identity.fingerprint.keys
+            };
+            if attempt.loaded.as_ref().is_ok_and(is_linked) {
+                return attempt;
+            }
+        }
+        self.read_file(file, Options::default()).await
     }
 
     async fn read(

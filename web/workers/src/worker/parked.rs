@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use ringlab_core::keyspace::Keyspace;
 use ringlab_sim::internal::engine::protocol::KeySource;
-use ringlab_sim::internal::lab::protocol::Link;
 
 use super::course::named;
+use super::saved_run::SavedRun;
 use crate::curriculum::address::{Address, PLAY, RESUME};
 use crate::linked::LinkedView;
 use crate::route::Route;
@@ -18,32 +18,34 @@ const IDLE_MAX: Duration = Duration::from_secs(120);
 
 #[derive(Default)]
 pub(super) struct ParkedRuns {
-    own: Option<Link>,
+    own: Option<SavedRun>,
     /// The keys of that run, which may have come from a file.
     own_keys: Option<(KeySource, Arc<Keyspace>)>,
-    course: Option<(Address, Link)>,
+    course: Option<(Address, SavedRun)>,
 }
 
 impl ParkedRuns {
-    pub(super) fn park(&mut self, mut link: Link, view: &str, keys: (KeySource, Arc<Keyspace>)) {
+    pub(super) fn park(&mut self, mut run: SavedRun, view: &str, keys: (KeySource, Arc<Keyspace>)) {
         let view = LinkedView {
             route: Route::default(),
             ..LinkedView::parse(view)
         };
-        let last_action = link.actions.last().map(|it| it.at).unwrap_or_default();
-        link.at = link.at.min(last_action + IDLE_MAX);
-        link.view = view.to_string();
+        if run.timeline.is_none() {
+            let last_action = run.link.actions.last().map(|it| it.at).unwrap_or_default();
+            run.link.at = run.link.at.min(last_action + IDLE_MAX);
+        }
+        run.link.view = view.to_string();
         match view.course {
-            Some(course) => self.course = Some((course.address(), link)),
+            Some(course) => self.course = Some((course.address(), run)),
             None => {
-                self.own = Some(link);
+                self.own = Some(run);
                 self.own_keys = Some(keys);
             }
         }
     }
 
     /// Returns the run that `fragment` returns to, if it starts over, or leaves or resumes the course.
-    pub(super) fn find(&self, fragment: &str) -> Option<Link> {
+    pub(super) fn find(&self, fragment: &str) -> Option<SavedRun> {
         if fragment == PLAY || fragment == NEW {
             let mut fresh = first_visit().0;
             fresh.view = LinkedView::default().to_string();
@@ -51,7 +53,7 @@ impl ParkedRuns {
                 self.own
                     .clone()
                     .filter(|_| fragment == PLAY)
-                    .unwrap_or(fresh),
+                    .unwrap_or(fresh.into()),
             );
         }
         let address = Address::parse(fragment.strip_prefix(RESUME)?)?;
@@ -59,11 +61,10 @@ impl ParkedRuns {
             .course
             .as_ref()
             .filter(|(parked, _)| *parked == address);
-        Some(parked.map_or_else(|| named(address), |(_, link)| link.clone()))
+        Some(parked.map_or_else(|| named(address).into(), |(_, run)| run.clone()))
     }
 
-    pub(super) fn keys(&self, source: &KeySource) -> Option<Arc<Keyspace>> {
-        let (parked, keys) = self.own_keys.as_ref()?;
-        (parked == source && !keys.is_empty()).then(|| keys.clone())
+    pub(super) fn keys(&self) -> Option<(KeySource, Arc<Keyspace>)> {
+        self.own_keys.clone()
     }
 }

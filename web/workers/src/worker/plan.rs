@@ -86,6 +86,11 @@ impl Server {
             ToPlanner::Share { plan, spec, run } => {
                 Links::reply(&LinkReply::Shared(link::encode(*plan, &spec, &run)))
             }
+            ToPlanner::Encode { plan, spec } => {
+                if let Some(prefix) = link::encode_prefix(*plan, &spec) {
+                    Links::reply(&LinkReply::PlanEncoded(prefix));
+                }
+            }
             ToPlanner::Identify(text) => {
                 DroppedFiles::reply(&Some(text).filter(|text| topology::is_topology(text)))
             }

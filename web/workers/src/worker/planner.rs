@@ -44,6 +44,11 @@ pub(super) enum ToPlanner {
         spec: Arc<ClusterSpec>,
         run: String,
     },
+    /// Encodes a plan for the address bar.
+    Encode {
+        plan: Box<SharedPlan>,
+        spec: Arc<ClusterSpec>,
+    },
     /// Asks whether a dropped text is a topology.
     Identify(String),
 }
@@ -153,7 +158,8 @@ fn refuse(message: ToPlanner, error: DownloadError) {
         }
         ToPlanner::Share { .. } => Links::reply(&LinkReply::Shared(Err(error.message))),
         ToPlanner::Identify(_) => DroppedFiles::reply(&None),
-        ToPlanner::Keys { .. } | ToPlanner::Plan(Request::Cancel, _) => {}
+        ToPlanner::Keys { .. } | ToPlanner::Encode { .. } | ToPlanner::Plan(Request::Cancel, _) => {
+        }
     }
 }
 

@@ -11,12 +11,16 @@ use ringlab_sim::internal::lab::{Lab, words};
 use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 
-use super::link::{self, MissingKeys};
+use super::identities::Identities;
+use super::link::{self, Links};
+use super::missing_keys::MissingKeys;
 use super::parked::ParkedRuns;
 use super::planner::PlannerHandle;
-use super::service::Services;
+use super::saved_run::SavedRun;
+use super::service::{Service, Services};
 use super::{loading, scope};
-use crate::wire::keys::Reading;
+use crate::wire::keys::{Reading, own_keys};
+use crate::wire::link::{Difference, LinkReply};
 use crate::wire::{FromWorker, LoadOutcome, ToWorker};
 
 /// The wall-clock budget for answering a poll. A longer delay would be visible, so any remaining
@@ -34,7 +38,9 @@ pub(super) struct WorkerState {
     lab: RefCell<Option<Lab>>,
     // The number of clusters opened so far.
     generation: Cell<u32>,
-    missing: RefCell<Option<MissingKeys>>,
+    /// The link that waits for its keys, and the generation of the cluster before it.
+    missing: RefCell<Option<(MissingKeys, u32)>>,
+    pub(super) identities: Identities,
     loaded: RefCell<Option<(KeySource, Arc<Keyspace>)>>,
     /// The keys that came in a link. They stay in the address bar, so that a bookmark has them too.
     pub(super) linked_keys: RefCell<Weak<Keyspace>>,
@@ -57,7 +63,7 @@ pub(super) struct WorkerState {
 #[derive(Clone, Debug)]
 pub(super) enum Purpose {
     /// Opening a new cluster.
-    Open(Rc<Link>),
+    Open(Rc<SavedRun>),
     /// Replaying the current run, which had to open without its keys.
     Reopen,
     /// Replacing the keys of the current cluster.
@@ -123,34 +129,78 @@ impl WorkerState {
 
     /// Returns the run so far, or to the end of its replay. It still names a missing key file,
     /// so that a reload asks again.
-    pub(super) fn link(&self) -> Option<Link> {
-        let mut link = self.lab.borrow().as_ref()?.destination();
-        if let (Some(missing), KeySource::Sample) = (&*self.missing.borrow(), &link.spec.keys) {
-            missing.restore(&mut link);
+    pub(super) fn run(&self) -> Option<SavedRun> {
+        let (mut run, keys) = self.with_lab(SavedRun::of).zip(self.keys())?;
+        if let (Some((missing, _)), KeySource::Sample) =
+            (&*self.missing.borrow(), &run.link.spec.keys)
+        {
+            return Some(missing.restore(run));
         }
-        Some(link)
+        run.link.key_identity = own_keys(&run.link.spec.keys).map(|_| self.identities.of(&keys));
+        Some(run)
+    }
+
+    /// Returns the link of [`Self::run`].
+    pub(super) fn link(&self) -> Option<Link> {
+        self.run().map(|run| run.link)
+    }
+
+    /// Returns the link that waits for the user to load its keys.
+    pub(super) fn waiting_link(&self) -> Option<Link> {
+        let missing = self.missing.borrow();
+        missing
+            .as_ref()
+            .map(|(missing, _)| missing.run.link.clone())
+    }
+
+    fn current_keys(&self) -> Option<(KeySource, Arc<Keyspace>)> {
+        self.with_lab(|lab| lab.engine().key_source().clone())
+            .zip(self.keys())
     }
 
     /// Keeps the current run, so that leaving or resuming the course can return to it.
     pub(super) fn park(&self, view: &str) {
-        let source = self.with_lab(|lab| lab.engine().key_source().clone());
-        if let Some((link, keys)) = self.link().zip(source.zip(self.keys())) {
-            self.parked.borrow_mut().park(link, view, keys);
+        if let Some((run, keys)) = self.run().zip(self.current_keys()) {
+            self.parked.borrow_mut().park(run, view, keys);
         }
     }
 
-    /// Replaces the current run with `link` once its keys are loaded.
-    pub(super) fn load_and_open(self: &Rc<Self>, link: Link, missing: Option<MissingKeys>) {
-        self.missing.replace(missing);
-        match self.cached_keys(&link.spec.keys) {
-            Some(keyspace) => {
-                self.cancel();
-                self.open(link, keyspace);
-            }
-            None => {
-                loading::load_source(self, link.spec.keys.clone(), Purpose::Open(Rc::new(link)))
-            }
+    /// Replaces the current run with `run` once its keys are loaded. If only the user has them, the
+    /// sample stands in.
+    pub(super) fn load_and_open(self: &Rc<Self>, mut run: SavedRun) {
+        if own_keys(&run.link.spec.keys).is_some() && self.cached_keys(&run.link).is_none() {
+            let own = self
+                .held_keys()
+                .find(|(source, _)| own_keys(source).is_some());
+            let difference = own
+                .and_then(|(source, keys)| self.identities.difference(&run.link, &source, &keys));
+            let missing = (MissingKeys::take_from(&mut run), self.generation.get());
+            self.set_missing(Some(missing), difference);
+        } else {
+            self.set_missing(None, None);
         }
+        match self.cached_keys(&run.link) {
+            Some(keyspace) => {
+                if let Some(identity) = run.link.key_identity.take() {
+                    self.identities.set(&keyspace, identity);
+                }
+                self.cancel();
+                self.open(run, keyspace);
+            }
+            None => loading::load_source(
+                self,
+                run.link.spec.keys.clone(),
+                Purpose::Open(Rc::new(run)),
+            ),
+        }
+    }
+
+    fn set_missing(&self, missing: Option<(MissingKeys, u32)>, difference: Option<Difference>) {
+        let wanted = missing
+            .as_ref()
+            .and_then(|(missing, _)| missing.wanted(difference));
+        self.missing.replace(missing);
+        Links::reply(&LinkReply::KeysMissing(wanted));
     }
 
     pub(super) fn cache_keys(&self, source: KeySource, keyspace: Arc<Keyspace>) {
@@ -165,36 +215,51 @@ impl WorkerState {
         keyspace: Arc<Keyspace>,
     ) {
         self.cache_keys(source.clone(), Arc::clone(&keyspace));
-        if let Purpose::Open(link) = purpose {
-            return self.open(Link::clone(link), keyspace);
-        }
-        if let (Purpose::Reopen, Some(link)) = (purpose, self.with_lab(Lab::destination)) {
-            return self.open(link, keyspace);
-        }
-        if source == KeySource::Sample {
-            // The user chose the sample, so it no longer stands in for a file.
-            self.missing.take();
-        }
-        let found = self
-            .missing
-            .borrow_mut()
-            .take_if(|missing| missing.keys == source);
-        if let Some(found) = found
-            && let Some(mut link) = self.link()
-        {
-            found.restore(&mut link);
-            self.open(link, keyspace);
+        let run = match purpose {
+            Purpose::Open(run) => Some(SavedRun::clone(run)),
+            Purpose::Reopen => self.with_lab(SavedRun::of),
+            Purpose::Replace => self.run_waiting_for(&source, &keyspace),
+        };
+        if let Some(run) = run {
+            self.open(run, keyspace);
         } else if let Some(lab) = &mut *self.lab.borrow_mut() {
             lab.load(source, keyspace);
         }
     }
 
+    /// Returns the run of the link that waits for these keys. If it waits for others, the page is told.
+    fn run_waiting_for(&self, source: &KeySource, keys: &Arc<Keyspace>) -> Option<SavedRun> {
+        let (mut missing, generation) = self.missing.take()?;
+        if *source == KeySource::Sample {
+            // The user chose the sample, so it no longer stands in for a file.
+            self.set_missing(None, None);
+            return None;
+        }
+        let difference = self.identities.difference(&missing.run.link, source, keys);
+        // The keys may have come before the sample, and so before the link has opened.
+        let current = self
+            .with_lab(SavedRun::of)
+            .filter(|_| self.generation.get() != generation);
+        if let Some(current) = current
+            && (difference.is_none() || current.link.spec.keys == KeySource::Sample)
+        {
+            missing.run = missing.restore(current);
+        }
+        if difference.is_some() {
+            self.set_missing(Some((missing, generation)), difference);
+            return None;
+        }
+        self.set_missing(None, None);
+        missing.run.set_keys(source);
+        Some(missing.run)
+    }
+
     /// Opens a cluster without keys, unless one is already open. This keeps the dashboard usable
     /// when the initial load fails or is cancelled.
     pub(super) fn open_fallback(self: &Rc<Self>, purpose: &Purpose) {
-        if let (Purpose::Open(link), None) = (purpose, self.keys()) {
+        if let (Purpose::Open(run), None) = (purpose, self.keys()) {
             self.open(
-                Link::clone(link),
+                SavedRun::clone(run),
                 Arc::new(KeyspaceBuilder::new(0).finish()),
             );
         }
@@ -212,9 +277,12 @@ impl WorkerState {
         }
     }
 
-    fn open(self: &Rc<Self>, link: Link, keyspace: Arc<Keyspace>) {
-        match Lab::open(link, keyspace) {
+    fn open(self: &Rc<Self>, run: SavedRun, keyspace: Arc<Keyspace>) {
+        match Lab::open(run.link, keyspace) {
             Ok(mut lab) => {
+                if let Some(timeline) = run.timeline {
+                    lab.restore_timeline(timeline);
+                }
                 if let (Some(previous), true) = (self.lab.take(), self.starts_over.take()) {
                     lab.start_after(previous);
                 }
@@ -255,22 +323,26 @@ impl WorkerState {
         self.is_catching_up.set(false);
     }
 
-    pub(super) fn cached_keys(&self, source: &KeySource) -> Option<Arc<Keyspace>> {
-        if *source == KeySource::none() {
+    /// Returns the keys of `link`, if they need no loading.
+    pub(super) fn cached_keys(&self, link: &Link) -> Option<Arc<Keyspace>> {
+        if link.spec.keys == KeySource::none() {
             return Some(Arc::new(KeyspaceBuilder::new(0).finish()));
         }
-        if *source == KeySource::words() {
+        if link.spec.keys == KeySource::words() {
             return Some(words::keyspace());
         }
-        let loaded = self.loaded.borrow();
-        if let Some((_, keyspace)) = loaded.as_ref().filter(|(cached, _)| cached == source) {
-            return Some(Arc::clone(keyspace));
-        }
-        // Undo may have restored keys other than the most recently loaded ones.
-        let is_current = self.lab.borrow().as_ref()?.engine().key_source() == source;
-        self.keys()
-            .filter(|keys| is_current && !keys.is_empty())
-            .or_else(|| self.parked.borrow().keys(source))
+        let mut held = self.held_keys();
+        let found =
+            held.find(|(source, keys)| self.identities.difference(link, source, keys).is_none());
+        found.map(|(_, keys)| keys)
+    }
+
+    /// Returns the keys that were loaded last, the current ones, which Undo may have restored, and
+    /// those of the parked run.
+    fn held_keys(&self) -> impl Iterator<Item = (KeySource, Arc<Keyspace>)> + use<> {
+        let (loaded, parked) = (self.loaded.borrow().clone(), self.parked.borrow().keys());
+        let held = [loaded, self.current_keys(), parked].into_iter().flatten();
+        held.filter(|(_, keys)| !keys.is_empty())
     }
 
     /// Cancels the running load. If it has already ended, its outcome was reported then.

@@ -10,7 +10,10 @@ use ringlab_core::time::Instant;
 use ringlab_sim::internal::dataset::keyfile::KeyFile;
 use ringlab_sim::internal::dataset::loading::{Loader, SAMPLE};
 use ringlab_sim::internal::dataset::packed::unpack;
-use ringlab_sim::internal::lab::protocol::{FILE_EXTENSION, Link, Watch, format_digest};
+use ringlab_sim::internal::dataset::reader::Options;
+use ringlab_sim::internal::lab::protocol::{
+    FILE_EXTENSION, Fingerprint, KeyIdentity, Link, Watch, format_digest,
+};
 use ringlab_sim::internal::lab::{Lab, words};
 use ringlab_sim::internal::spec::KeySource;
 
@@ -21,7 +24,7 @@ pub(crate) fn replay(url: &str, key_file: Option<&str>) -> io::Result<()> {
     let link = read_link(url)?;
     let keyspace = match (link.keys.as_deref().and_then(unpack), key_file) {
         (Some(keyspace), None) => Arc::new(keyspace),
-        _ => load_keys(&link.spec.keys, key_file)?,
+        _ => load_keys(&link, key_file)?,
     };
     let frame = Lab::open(link, keyspace)
         .map_err(Error::other)?
@@ -61,10 +64,12 @@ fn read_link(url: &str) -> io::Result<Link> {
     Link::from_fragment(fragment.trim()).map_err(Error::other)
 }
 
-fn load_keys(source: &KeySource, key_file: Option<&str>) -> io::Result<Arc<Keyspace>> {
+fn load_keys(link: &Link, key_file: Option<&str>) -> io::Result<Arc<Keyspace>> {
+    let (source, identity) = (&link.spec.keys, link.key_identity.as_ref());
+    let sample = |text: &[u8]| read_keys("sample.csv", text, Options::default());
     match (source, key_file) {
-        (KeySource::Sample, None) => read_keys("sample.csv", SAMPLE),
-        (_, None) if *source == KeySource::small_sample() => read_keys("sample.csv", SMALL_SAMPLE),
+        (KeySource::Sample, None) => sample(SAMPLE),
+        (_, None) if *source == KeySource::small_sample() => sample(SMALL_SAMPLE),
         (_, None) if *source == KeySource::words() => Ok(words::keyspace()),
         (_, None) if *source == KeySource::none() => Ok(Arc::new(KeyspaceBuilder::new(0).finish())),
         (KeySource::Generated(dataset), None) => Ok(Loader::generate(*dataset)
@@ -75,11 +80,16 @@ fn load_keys(source: &KeySource, key_file: Option<&str>) -> io::Result<Arc<Keysp
             "the link was made with the keys in {label:?}: pass that file with --keys"
         ))),
         (KeySource::Own { label, keys }, Some(path)) => {
+            let options = identity.and_then(KeyIdentity::options).unwrap_or_default();
             let keyspace = File::open(path)
-                .and_then(|file| read_keys(path, BufReader::new(file)))
+                .and_then(|file| read_keys(path, BufReader::new(file), options))
                 .map_err(|error| Error::other(format!("{path}: {error}")))?;
+            let is_same = identity.is_none_or(|it| it.fingerprint == Fingerprint::of(&keyspace));
             match u64::from(keyspace.len()) {
-                found if found == *keys => Ok(keyspace),
+                found if found == *keys && is_same => Ok(keyspace),
+                found if found == *keys => Err(Error::other(format!(
+                    "{path} has other keys, request counts or sizes than {label:?} had: pass the file that the link was made with"
+                ))),
                 found => Err(Error::other(format!(
                     "{path} has {found} keys, but the link needs the {keys} keys in {label:?}"
                 ))),
@@ -89,8 +99,8 @@ fn load_keys(source: &KeySource, key_file: Option<&str>) -> io::Result<Arc<Keysp
     }
 }
 
-fn read_keys(label: &str, mut input: impl BufRead) -> io::Result<Arc<Keyspace>> {
-    let mut reader = KeyFile::new(label, None);
+fn read_keys(label: &str, mut input: impl BufRead, options: Options) -> io::Result<Arc<Keyspace>> {
+    let mut reader = KeyFile::with_options(label, None, options);
     while let chunk @ [_, ..] = input.fill_buf()? {
         reader.feed(chunk).map_err(Error::other)?;
         let length = chunk.len();

@@ -15,12 +15,15 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_zlib_with_limit};
+use ringlab_core::keyspace::Keyspace;
+use ringlab_core::ring::hash::token;
 use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::action::check_range;
 use super::{ACTIONS_MAX, Action, LabError, Operation, OperationKind, TimedAction, Workload};
 use crate::dataset::packed::unpack;
+use crate::dataset::reader::Options;
 use crate::engine::protocol::{ClusterSpec, Command, CommandError, KeySource, Setting, SpecError};
 use crate::spec::{FRAGMENT_BYTES_MAX, FragmentError};
 
@@ -85,8 +88,7 @@ pub struct Link {
 pub struct KeyIdentity {
     /// The fingerprint of the keys.
     pub fingerprint: Fingerprint,
-    /// The key file reader's options as a JSON object, or nothing if all were left unset. The
-    /// simulator does not interpret it.
+    /// The key file reader's options as a JSON object, or nothing if all were left unset.
     pub reading: String,
 }
 
@@ -97,6 +99,40 @@ pub struct Fingerprint {
     pub keys: u32,
     /// Covers their request counts and sizes.
     pub loads: u32,
+}
+
+impl KeyIdentity {
+    /// Creates the identity of keys that were read with `options`.
+    #[must_use]
+    pub fn new(keyspace: &Keyspace, options: &Options) -> Self {
+        let chosen = Some(options).filter(|options| **options != Options::default());
+        let reading = chosen.and_then(|options| serde_json::to_string(options).ok());
+        Self {
+            fingerprint: Fingerprint::of(keyspace),
+            reading: reading.unwrap_or_default(),
+        }
+    }
+
+    /// Returns the options that the keys were read with, unless all were left unset.
+    #[must_use]
+    pub fn options(&self) -> Option<Options> {
+        serde_json::from_str(&self.reading).ok()
+    }
+}
+
+impl Fingerprint {
+    /// Computes the fingerprint. Links hold it, so it must never change.
+    #[must_use]
+    pub fn of(keyspace: &Keyspace) -> Self {
+        let (mut keys, mut loads) = (0_u32, 0_u32);
+        for row in 0..keyspace.len() {
+            let (hash, load) = (keyspace.token(row).0, keyspace.load_of(row));
+            let words = [hash, load.requests, load.bytes].map(u64::to_le_bytes);
+            keys = keys.wrapping_add(hash as u32);
+            loads = loads.wrapping_add(token(words.as_flattened()).0 as u32);
+        }
+        Self { keys, loads }
+    }
 }
 
 /// The reason a link cannot be written or opened.

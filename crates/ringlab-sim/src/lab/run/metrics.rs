@@ -105,6 +105,18 @@ impl Metrics {
 }
 
 impl Recording {
+    /// Reverses [`Self::to_series`]. The result lacks the latencies that merging intervals needs.
+    pub(crate) fn for_display(series: Series) -> Self {
+        let interval = |sample| {
+            let latencies = Histogram::default();
+            Rc::new(Interval { sample, latencies })
+        };
+        Self {
+            intervals: Rc::new(series.samples.into_iter().map(interval).collect()),
+            markers: Rc::new(series.markers),
+        }
+    }
+
     pub(crate) fn samples(&self) -> impl DoubleEndedIterator<Item = &Sample> {
         self.intervals.iter().map(|interval| &interval.sample)
     }

@@ -138,3 +138,23 @@ fn shared_keys_arrive_whole_and_stay_out_of_the_next_link() {
     assert_eq!(rows(&keys), rows(&keyspace(12)));
     assert_eq!(Lab::open(link, keys).unwrap().link().keys, None);
 }
+
+#[test]
+fn a_fingerprint_tells_keys_and_loads_apart_in_any_order() {
+    let of = |rows: [(&str, u64); 2]| {
+        let mut builder = KeyspaceBuilder::new(2);
+        for (key, requests) in rows {
+            builder.push(key.as_bytes(), requests, None).unwrap();
+        }
+        Fingerprint::of(&builder.finish())
+    };
+    let released = Fingerprint {
+        keys: 3_917_083_531,
+        loads: 3_377_044_371,
+    };
+    assert_eq!(of([("ada", 1), ("ben", 2)]), released);
+    assert_eq!(of([("ben", 2), ("ada", 1)]), released);
+    assert_ne!(of([("ada", 1), ("cy", 2)]).keys, released.keys);
+    let swapped = of([("ada", 2), ("ben", 1)]);
+    assert!(swapped.keys == released.keys && swapped.loads != released.loads);
+}

@@ -38,6 +38,41 @@ fn acting_in_the_past_starts_a_branch_and_keeps_the_original() {
 }
 
 #[test]
+fn a_link_and_a_saved_timeline_restore_every_branch() {
+    let mut lab = lab(10);
+    lab.wait(2);
+    let original = lab.then(add_node(), 2);
+    assert_eq!(lab.saved_timeline(), None);
+    lab.then(Control::Seek(at(3)), 0);
+    let branched = lab.then(Fault::Crash(NodeId(3)), 2);
+    lab.then(Control::Seek(at(1)), 0);
+
+    let saved = lab.saved_timeline().unwrap();
+    let mut restored = open(lab.link());
+    restored.restore_timeline(saved.clone());
+    let watch = Watch {
+        overlay: Some(1),
+        ..Watch::default()
+    };
+    let [before, after] = [&mut lab, &mut restored].map(|lab| {
+        let frame = lab.frame(&watch);
+        let charts = (frame.series, frame.overlay);
+        (frame.snapshot.history, frame.branch, frame.branches, charts)
+    });
+    assert_eq!(before, after);
+    for expected in [original, branched] {
+        let frame = restored.then(Control::Switch(expected.branch), 0);
+        assert_eq!(frame.snapshot.history, expected.snapshot.history);
+    }
+    restored.then(Control::Seek(at(1)), 0);
+    assert_eq!(restored.then(add_node(), 0).branch, 3);
+
+    let mut other = open(restored.link());
+    other.restore_timeline(saved);
+    assert_eq!(other.wait(0).branches.len(), 1);
+}
+
+#[test]
 fn playing_from_the_past_repeats_the_actions_and_keeps_the_charts() {
     let mut lab = lab(10);
     lab.wait(2);

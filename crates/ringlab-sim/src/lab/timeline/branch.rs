@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use ringlab_core::time::Instant;
 
+use super::saved::SavedBranch;
 use crate::lab::protocol::{ACTIONS_MAX, Action, BranchId, BranchInfo, LabError, TimedAction};
 use crate::lab::run::{Recording, Run};
 
@@ -63,6 +64,27 @@ impl Branch {
             sizes: self.sizes[..position.applied].to_vec(),
             ..Self::default()
         }
+    }
+
+    pub(super) fn save(&self) -> SavedBranch {
+        SavedBranch {
+            info: self.info.clone(),
+            actions: self
+                .actions
+                .iter()
+                .map(|it| TimedAction::clone(it))
+                .collect(),
+            metrics: Some((self.recording.to_series(self.info.id), self.recorded_to)),
+        }
+    }
+
+    pub(super) fn restore(saved: SavedBranch) -> Self {
+        let mut branch = Self::original(saved.actions, saved.info.end);
+        branch.info = saved.info;
+        if let Some((series, recorded_to)) = saved.metrics {
+            (branch.recording, branch.recorded_to) = (Recording::for_display(series), recorded_to);
+        }
+        branch
     }
 
     pub(crate) fn actions(&self) -> &[Rc<TimedAction>] {

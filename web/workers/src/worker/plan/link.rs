@@ -3,16 +3,13 @@
 //! Its topology is a saved one. In `plan1.` links, which still open, it is a text of its own system.
 //! A plan that has suggested weights is `plan3.`, which is otherwise the same.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use miniz_oxide::deflate::compress_to_vec_zlib;
-use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 use ringlab_sim::internal::engine::protocol::ClusterSpec;
 use ringlab_sim::internal::lab::protocol::LinkError;
 use ringlab_sim::internal::spec::FRAGMENT_BYTES_MAX;
 
 use super::topology::save;
 use crate::wire::link::SharedPlan;
+use crate::worker::packing::{pack, unpack};
 
 #[cfg(test)]
 mod tests;
@@ -22,7 +19,6 @@ const FIRST_PREFIX: &str = "plan1.";
 const REBALANCE_PREFIX: &str = "plan3.";
 /// Maximum decompressed size, so that a small link cannot exhaust memory.
 const JSON_BYTES_MAX: usize = 4 << 20;
-const COMPRESSION_LEVEL: u8 = 6;
 
 /// Returns the fragment for `plan` and `run`. The pasted text is replaced by the parsed topology.
 pub(crate) fn encode(
@@ -31,8 +27,25 @@ pub(crate) fn encode(
     run: &str,
 ) -> Result<String, String> {
     plan.inputs.config = save(&plan.inputs.config, spec)?;
-    let json = serde_json::to_vec(&plan).map_err(|error| error.to_string())?;
-    let packed = URL_SAFE_NO_PAD.encode(compress_to_vec_zlib(&json, COMPRESSION_LEVEL));
+    Ok(pack_plan(&plan)? + run)
+}
+
+/// Returns what `plan` puts before the run in the address bar, or `None` if its topology is invalid.
+pub(crate) fn encode_prefix(
+    mut plan: SharedPlan,
+    spec: &ClusterSpec,
+) -> Option<Result<String, String>> {
+    plan.inputs.config = save(&plan.inputs.config, spec).ok()?;
+    Some(if plan == SharedPlan::default() {
+        Ok(String::new())
+    } else {
+        pack_plan(&plan)
+    })
+}
+
+fn pack_plan(plan: &SharedPlan) -> Result<String, String> {
+    let json = serde_json::to_vec(plan).map_err(|error| error.to_string())?;
+    let packed = pack(&json);
     if json.len() > JSON_BYTES_MAX || packed.len() > FRAGMENT_BYTES_MAX {
         return Err(
             "this topology is too large for a link: download the report instead".to_owned(),
@@ -43,22 +56,34 @@ pub(crate) fn encode(
     } else {
         REBALANCE_PREFIX
     };
-    Ok(format!("{prefix}{packed}.{run}"))
+    Ok(format!("{prefix}{packed}."))
 }
 
-/// Splits a fragment into its plan, if it has one, and the link of its run.
-pub(crate) fn decode(fragment: &str) -> Result<(Option<SharedPlan>, &str), LinkError> {
+/// Splits a fragment into its packed plan, if it has one, and the link of its run.
+fn split(fragment: &str) -> (Option<&str>, &str) {
     let mut prefixes = [FIRST_PREFIX, PREFIX, REBALANCE_PREFIX].into_iter();
-    let Some(rest) = prefixes.find_map(|prefix| fragment.strip_prefix(prefix)) else {
+    match prefixes.find_map(|prefix| fragment.strip_prefix(prefix)) {
+        Some(rest) => {
+            let (packed, run) = rest.split_once('.').unwrap_or_default();
+            (Some(packed), run)
+        }
+        None => (None, fragment),
+    }
+}
+
+/// Returns the part of a fragment before its run.
+pub(crate) fn prefix_of(fragment: &str) -> &str {
+    &fragment[..fragment.len() - split(fragment).1.len()]
+}
+
+/// Returns the plan of a fragment, if it has one, and the link of its run.
+pub(crate) fn decode(fragment: &str) -> Result<(Option<SharedPlan>, &str), LinkError> {
+    let (Some(packed), run) = split(fragment) else {
         return Ok((None, fragment));
     };
-    let (packed, run) = rest.split_once('.').ok_or(LinkError::Broken)?;
     if packed.len() > FRAGMENT_BYTES_MAX {
         return Err(LinkError::TooLong);
     }
-    let packed = URL_SAFE_NO_PAD.decode(packed).ok();
-    let json =
-        packed.and_then(|packed| decompress_to_vec_zlib_with_limit(&packed, JSON_BYTES_MAX).ok());
-    let plan = json.and_then(|json| serde_json::from_slice(&json).ok());
+    let plan = unpack(packed, JSON_BYTES_MAX).and_then(|json| serde_json::from_slice(&json).ok());
     Ok((Some(plan.ok_or(LinkError::Broken)?), run))
 }

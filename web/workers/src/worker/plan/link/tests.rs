@@ -109,3 +109,31 @@ fn the_first_format_still_opens() {
         "plan"
     );
 }
+
+#[test]
+fn the_third_format_still_opens() {
+    let fragment =
+        include_str!("../../../../../../crates/ringlab-compat/fixtures/link-plan3/link.txt");
+    let plan = decode(fragment.trim()).unwrap().0.unwrap();
+    let Inputs {
+        config, changes, ..
+    } = &plan.inputs;
+    assert_eq!(plan.inputs.machine_sizes().len(), changes.len());
+    let pool = topology(config);
+    change(&pool, changes).unwrap().apply(&pool, &[]).unwrap();
+    assert!(pack_plan(&plan).unwrap().starts_with("plan3."));
+}
+
+#[test]
+fn an_address_has_a_prefix_for_a_valid_plan_that_is_not_empty() {
+    let prefix = |text: &str| {
+        let mut plan = SharedPlan::default();
+        plan.inputs.config.text = text.to_owned();
+        encode_prefix(plan, &ClusterSpec::fresh(1))
+    };
+    assert_eq!(prefix(""), Some(Ok(String::new())));
+    assert_eq!(prefix("upstream a {"), None);
+    let prefix = prefix("a\nb").unwrap().unwrap();
+    assert_eq!(prefix_of(&format!("{prefix}v9.run.keys")), prefix);
+    assert_eq!(prefix_of("v9.run.keys"), "");
+}
