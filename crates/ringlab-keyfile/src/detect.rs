@@ -209,8 +209,21 @@ fn syntax(head: &[u8], lines: &[&str], options: &Options) -> Result<Syntax, Read
     } else if options.header == Some(true) {
         Syntax::Csv
     } else {
-        Syntax::Lines
+        whole_lines(lines, options)?
     })
+}
+
+/// Takes each line for a key, unless most of them could as well be columns of text.
+fn whole_lines(lines: &[&str], options: &Options) -> Result<Syntax, ReadError> {
+    let is_chosen = options.key_column.as_deref() == Some("line");
+    let splits = |&syntax: &Syntax| mostly(lines, |line| fields(line, syntax).len() > 1);
+    match [Syntax::SemicolonCsv, Syntax::Csv, Syntax::Spaces]
+        .into_iter()
+        .find(splits)
+    {
+        Some(syntax) if !is_chosen => Err(ambiguous(syntax)),
+        _ => Ok(Syntax::Lines),
+    }
 }
 
 /// Tells JSON from keys such as `{user:1}.cart` and `[::1]:80`.

@@ -238,6 +238,8 @@ fn the_option_that_an_ambiguous_file_names_settles_it() {
         (b"order 12\norder 13", "format", "lines", "order 12=1"),
         (b"key,hits\n1.2E+11,5", "keyColumn", "1", "1.2E+11=5"),
         (b"1.2E+11\n77", "keyColumn", "1", "1.2E+11=1 77=1"),
+        (b"a,eu\nb,us", "format", "lines", "a,eu=1 b,us=1"),
+        (b"New York\nRome\nSan Jose", "format", "lines", "New York=1"),
         (b"a|5\nb|6", "format", "pipes", "a=5"),
     ];
     for &(file, option, value, rows) in cases {

@@ -35,9 +35,6 @@ impl Placement {
     pub fn parse(text: &[u8], options: &Object) -> Result<Self, JsValue> {
         let options = read_options(options)?;
         let topology = Topology::parse(text, &options).map_err(topology_error)?;
-        if options.pool.is_none() && topology.pool().is_some() {
-            require_one_pool(text, options.system)?;
-        }
         Ok(Self {
             algorithm: topology.name(),
             inner: Inner::Imported(Box::new(topology)),
@@ -63,21 +60,6 @@ impl Placement {
             Inner::Algorithm(_) => Vec::new(),
         }
     }
-}
-
-/// Refuses a text with several pools that could be placed. A plan reports which of them it has
-/// chosen, but a placement would only give the keys other owners.
-fn require_one_pool(text: &[u8], system: Option<Source>) -> Result<(), JsValue> {
-    let contents = Topology::inspect(text, system).map_err(topology_error)?;
-    let placeable = contents.pools.iter().filter(|(_, error)| error.is_none());
-    let names: Vec<_> = placeable.map(|(name, _)| name.as_str()).collect();
-    // Kafka's internal topics are no rivals of an application's.
-    if names.len() < 2 || contents.system == Source::Kafka {
-        return Ok(());
-    }
-    let names = names.join(", ");
-    let message = format!("a pool name is required; choose one of: {names}");
-    Err(option_error("pool", &message))
 }
 
 pub(crate) fn read_options(options: &Object) -> Result<ParseOptions, JsValue> {

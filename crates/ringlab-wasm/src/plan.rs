@@ -52,6 +52,10 @@ fn plan_error(cause: PlanError) -> JsValue {
     let code = match cause {
         PlanError::Placement(cause) => return placement_error(&cause),
         PlanError::Keys(cause) => return key_error(cause),
+        PlanError::Option {
+            option: "partitioner",
+            message,
+        } => return option_error("algorithm", &message),
         PlanError::Option { option, message } => return option_error(option, &message),
         PlanError::NoNodes => "EMPTY_RING",
         _ => "BAD_ARGUMENT",

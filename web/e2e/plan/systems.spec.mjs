@@ -29,6 +29,7 @@ test('a Kafka dump is read as records, whether it or the topic comes first', { t
   await plan.use(file('keys.txt', report('dump-json-keys.txt')));
   await plan.text.fill(report('describe.txt'));
   await expect(plan.keys).toContainText('{"id":501}');
+  await plan.choose('Partitioner', 'kafka-java');
   await plan.load(file('nulls.txt', report('dump-null-keys.txt')));
   await expect(plan.results).toContainText('20 of 40 records have no key');
   await plan.load(file('dump.txt', report('dump-other-client.txt')));
@@ -37,7 +38,7 @@ test('a Kafka dump is read as records, whether it or the topic comes first', { t
 
 test('the partitions in a dump are the load, even without keys', { tag: '@long' }, async ({ plan }) => {
   await plan.text.fill(question('orders.txt'));
-  await plan.answered();
+  await expect(plan.results).toContainText("depends on the producer's partitioner");
   await plan.load(file('nulls.txt', question('dump-null-keys.txt')));
   await expect(plan.results).toContainText('is 4, with 80.0% of the requests');
   await plan.load(file('longs.txt', question('dump-long-keys.txt')));
@@ -64,6 +65,7 @@ test('brokers go down in every topic, also through a link', { tag: '@long' }, as
   await plan.role('tab', 'Failure impact').click();
   await expect(plan.results).toContainText('25.0% of the partitions without a copy, in topic audit');
   await plan.role('tab', 'Migration').click();
+  await plan.choose('Partitioner', 'kafka-java');
   await plan.click('Take down broker 1');
   await expect(plan.results).toContainText('The change takes partition audit-0 offline');
   const before = await plan.json();

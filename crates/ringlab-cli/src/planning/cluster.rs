@@ -50,7 +50,7 @@ pub(super) struct ClusterArgs {
     #[arg(long, value_name = "COUNT", help_heading = "Hashing")]
     virtual_nodes: Option<u32>,
     /// Kafka producer: java, librdkafka, sarama or kafkajs-legacy, or a name such as kafkajs or
-    /// murmur2_random [default: java]
+    /// murmur2_random
     #[arg(long, value_name = "NAME", value_parser = partitioner, conflicts_with_all = ["nodes", "from", "algorithm"])]
     #[arg(help_heading = "Hashing")]
     partitioner: Option<Descriptor>,
@@ -119,7 +119,10 @@ impl ClusterArgs {
         };
         self.check_system(&text, target.as_ref(), &after)?;
         let flag = self.partitioner.map_or("algorithm", |_| "partitioner");
-        let topology = text.parse(before, flag)?;
+        let mut topology = text.parse(before, flag)?;
+        if self.partitions.is_some() && self.partitioner.is_none() {
+            topology.assume_partitioner()?;
+        }
         let mut keys = Keys::new(keys, &topology, live);
         keys.notes.extend(self.unused());
         Ok(Cluster {

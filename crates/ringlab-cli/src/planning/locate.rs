@@ -67,7 +67,6 @@ impl Question for Locate {
             Some(_) => {}
             None => ensure!(listing.total > 0, "no keys; name some, or give --keys FILE"),
         }
-        listing.locator.check()?;
         common.presentation.print_listing(listing, cluster)
     }
 }

@@ -73,7 +73,7 @@ impl Presentation {
             limit,
             ..
         } = listing;
-        let (mut report, mut out) = (locator.report(head), BufWriter::new(io::stdout().lock()));
+        let (mut report, mut out) = (locator.report(head)?, BufWriter::new(io::stdout().lock()));
         // Scripts take the partition from the last column.
         report.has_brokers &= !self.csv;
         let print = |start: &str, row: &dyn Fn(&Location) -> String, end: &str| -> Result<()> {

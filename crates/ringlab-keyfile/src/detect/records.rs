@@ -4,7 +4,9 @@
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value};
 
-use super::{DELIMITED, ambiguous, fields, is_header, json_syntax, mostly, tool_syntax};
+use super::{
+    DELIMITED, ambiguous, fields, is_header, json_syntax, mostly, tool_syntax, whole_lines,
+};
 use crate::columns::{STANDARD_NAMES, is_lone_header};
 use crate::number::is_number;
 use crate::split::kafka::Layout;
@@ -45,7 +47,7 @@ pub(super) fn syntax(
             return Err(ambiguous(syntax));
         }
     }
-    Ok(Some(Syntax::Lines))
+    whole_lines(lines, options).map(Some)
 }
 
 /// Says what is taken as the key, if that could be a value or could include one.

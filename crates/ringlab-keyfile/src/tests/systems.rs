@@ -66,8 +66,10 @@ fn kafka_keys_may_still_come_in_a_table() {
         let (rows, _) = read_as(RECORD, file).unwrap();
         assert_eq!((&*rows[1].0, rows[1].1), ("b", 6), "{file}");
     }
-    let error = read_as(RECORD, "eu,1\nus,2\n").unwrap_err();
-    assert!(error.to_string().contains("set the format"));
+    for file in ["eu,1\nus,2\n", "eu,shipped\nus,paid\n"] {
+        let error = read_as(RECORD, file).unwrap_err();
+        assert!(error.to_string().contains("set the format"));
+    }
 }
 
 #[test]

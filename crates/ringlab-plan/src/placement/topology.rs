@@ -3,6 +3,7 @@
 //! [`Topology`] holds the nodes and applies [`Edit`]s. Everything specific to one system is behind
 //! the `Router` trait. See `docs/topologies.md` for the supported files and settings.
 
+mod assumptions;
 mod brokers;
 mod edit;
 pub(crate) mod hashed;
@@ -240,7 +241,7 @@ impl Topology {
 
     /// Names the types that `key` seems to have, if it is hashed as text only for want of a type.
     pub(crate) fn suspected_type(&self, key: &[u8]) -> Option<&'static str> {
-        self.router.assumes_text().then(|| KeyType::guess(key))?
+        self.assumes_text().then(|| KeyType::guess(key))?
     }
 
     /// Returns a key of the kind that the system hashes, different for each value of `random`.

@@ -15,7 +15,7 @@ use ringlab_core::keyspace::{KEY_BYTES_MAX, KeyError, Keyspace, LOAD_MAX, Load};
 use ringlab_core::ring::hash::token;
 
 use self::batch::Batch;
-pub(super) use self::caveats::{Caveats, quoted};
+pub(super) use self::caveats::{Caveats, GUESSES_MAX, quoted};
 pub(super) use self::context::Context;
 pub(super) use self::distinct::{Distinct, Seen};
 use self::heavy::HeavyKeys;
@@ -126,6 +126,11 @@ pub(super) trait Task<R>: Send {
     /// Returns the topology after the change, if the task places keys there too.
     fn target(&self) -> Option<&Topology> {
         None
+    }
+
+    /// Whether the answer relies on computed owners, as opposed to those that a dump records.
+    fn computes_owners(&self, context: &Context) -> bool {
+        !context.input.is_recorded
     }
 
     /// Counts a row. `load.keys` is 0 if the key came before.
@@ -324,7 +329,8 @@ impl<R> Analysis<R> {
     ///
     /// # Errors
     ///
-    /// Fails if the keys do not suit the options, or the system refuses a proposed change.
+    /// Fails if the keys do not suit the options, if their owners depend on a partitioner or a key type that
+    /// the topology lacks, or if the system refuses a proposed change.
     pub fn step(&mut self) -> Result<Step<R>, PlanError> {
         if let Some(done) = self.read_source()? {
             return Ok(Step::Working(done / 2.0));
@@ -337,8 +343,8 @@ impl<R> Analysis<R> {
         if self.context.input.is_hash_space && self.context.input.unhashed == total {
             return Err(PlanError::NoKeys);
         }
-        if !self.context.input.is_hash_space {
-            self.context.caveats.require_key_type()?;
+        if !self.context.input.is_hash_space && self.task.computes_owners(&self.context) {
+            self.context.caveats.require_settings()?;
         }
         if (total.keys > 0 || self.context.input.is_recorded) && by.of(total) == 0 {
             return Err(invalid(

@@ -121,6 +121,10 @@ impl Task<Comparison> for Comparing {
         true
     }
 
+    fn computes_owners(&self, _: &Context) -> bool {
+        true
+    }
+
     fn count(&mut self, _: &Topology, key: &[u8], load: Load) {
         if let Some(slots) = &mut self.slots {
             slots.add(key, load);

@@ -129,6 +129,10 @@ impl Task<Failures> for Outages {
         self.reroutes
     }
 
+    fn computes_owners(&self, context: &Context) -> bool {
+        !context.input.is_recorded && self.several_topics().is_none()
+    }
+
     fn count(&mut self, topology: &Topology, key: &[u8], load: Load) {
         if self.several_topics().is_some() {
             return;

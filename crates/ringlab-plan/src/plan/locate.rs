@@ -19,8 +19,15 @@ use crate::placement::topology::{KeyKind, Topology};
 const SPELLED_OUT_MAX: u64 = 3;
 
 /// Finds the owners of `keys`.
-pub fn locate(topology: &Topology, keys: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Locations {
-    Locator::under_one(topology).locate_all(keys)
+///
+/// # Errors
+///
+/// Fails like [`Locator::new`] and [`Locator::report`].
+pub fn locate(
+    topology: &Topology,
+    keys: impl IntoIterator<Item = impl AsRef<[u8]>>,
+) -> Result<Locations, PlanError> {
+    Locator::new(topology, &[])?.locate_all(keys)
 }
 
 /// Finds owners one key at a time, in bounded memory, and under several placements at once.
@@ -117,15 +124,6 @@ impl Locator {
         empty > 0
     }
 
-    /// Checks that the topology says enough to place the counted keys. If not, a report only warns.
-    ///
-    /// # Errors
-    ///
-    /// Fails if Cassandra keys look like numbers, UUIDs or dates, and no key type was given.
-    pub fn check(&self) -> Result<(), PlanError> {
-        self.caveats.require_key_type()
-    }
-
     /// Finds the owners of `key`, without counting it.
     #[must_use]
     pub fn locate(&self, key: &[u8]) -> Location {
@@ -140,7 +138,14 @@ impl Locator {
     }
 
     /// Counts and lists all of `keys`.
-    pub fn locate_all(&mut self, keys: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Locations {
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::report`].
+    pub fn locate_all(
+        &mut self,
+        keys: impl IntoIterator<Item = impl AsRef<[u8]>>,
+    ) -> Result<Locations, PlanError> {
         let mut located = Vec::new();
         for key in keys {
             self.count(key.as_ref(), 1);
@@ -150,8 +155,12 @@ impl Locator {
     }
 
     /// Summarizes the counted keys, and lists `keys`: all of them, or the first.
-    #[must_use]
-    pub fn report(&self, keys: Vec<Location>) -> Locations {
+    ///
+    /// # Errors
+    ///
+    /// Fails if the owners depend on a Kafka partitioner or a key type that the topology lacks.
+    pub fn report(&self, keys: Vec<Location>) -> Result<Locations, PlanError> {
+        self.caveats.require_settings()?;
         let answers = if self.keys <= SPELLED_OUT_MAX && self.keys == keys.len() as u64 {
             keys.iter().map(|key| self.answer(key)).collect()
         } else {
@@ -165,7 +174,7 @@ impl Locator {
             headline.push(Rank::Answer, "There are no keys to place.");
         }
         let mut notes = [self.topology.notes(), self.caveats.notes()].concat();
-        Locations {
+        Ok(Locations {
             summary: headline.finish(&mut notes),
             hashed: self.topology.hashed().description,
             placement: self.topology.description(),
@@ -180,7 +189,7 @@ impl Locator {
                 .collect(),
             partition_check: self.caveats.partition_check.clone(),
             keys,
-        }
+        })
     }
 
     /// Lets the path of a whisper file stand for its metric.

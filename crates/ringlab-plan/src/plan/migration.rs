@@ -1,10 +1,11 @@
 //! Lists the exact keys to migrate.
 
+use ringlab_core::keyspace::Load;
 use ringlab_core::ring::hash::token;
 
-use super::analysis::{Distinct, Seen};
+use super::analysis::{Caveats, Distinct, GUESSES_MAX, Seen};
 use super::diff::Diff;
-use super::{Options, format};
+use super::{Options, PlanError, format};
 use crate::placement::Topology;
 
 /// Turns a stream of keys into the copies to make. A repeated key is listed once, unless it comes
@@ -13,6 +14,9 @@ use crate::placement::Topology;
 pub struct Migration {
     diff: Diff,
     listed: Distinct,
+    /// What each topology makes of the first keys, and the number of those.
+    caveats: [Caveats; 2],
+    examined: u64,
 }
 
 /// One copy to make.
@@ -57,11 +61,35 @@ impl Migration {
         Self {
             diff: Diff::new(before, after),
             listed: Distinct::new(Options::default().tracked_keys),
+            caveats: [before, after].map(Caveats::new),
+            examined: 0,
         }
+    }
+
+    /// Checks that the moves so far rest on no guess. Call it before you use them, unless a
+    /// [`plan`](super::plan()) has already accepted these keys.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the owners depend on a Kafka partitioner or a key type that a topology lacks.
+    pub fn check(&self) -> Result<(), PlanError> {
+        self.caveats.iter().try_for_each(Caveats::require_settings)
     }
 
     /// Returns the copies of `key` to make, or none if it came before.
     pub fn moves<'a>(&'a mut self, key: &'a [u8]) -> impl Iterator<Item = MovedKey<'a>> {
+        if self.examined < GUESSES_MAX {
+            self.examined += 1;
+            for caveats in &mut self.caveats {
+                caveats.check(
+                    key,
+                    Load {
+                        keys: 1,
+                        ..Load::default()
+                    },
+                );
+            }
+        }
         self.diff.locate(key);
         let is_new =
             self.diff.copies().next().is_some() && self.listed.insert(token(key).0) != Seen::Before;

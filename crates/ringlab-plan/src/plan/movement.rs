@@ -69,6 +69,10 @@ impl Task<Plan> for Planning {
         Some(&self.target)
     }
 
+    fn computes_owners(&self, context: &Context) -> bool {
+        !context.input.is_recorded || kafka::moves_keys([&context.topology, &self.target])
+    }
+
     fn count(&mut self, _: &Topology, key: &[u8], load: Load) {
         match &mut self.counts {
             Counts::ByKey(tally) => tally.add(key, load),

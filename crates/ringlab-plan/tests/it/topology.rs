@@ -1,5 +1,6 @@
 //! `Topology` on configuration files and command output.
 
+mod assumptions;
 mod changing;
 mod formats;
 mod headlines;
@@ -25,6 +26,12 @@ fn fixture(name: &str) -> String {
 
 fn parse(text: &str) -> Result<Topology, TopologyError> {
     Topology::parse(text.as_bytes(), &ParseOptions::default())
+}
+
+fn java_topic(text: &str) -> Topology {
+    let mut options = ParseOptions::default();
+    options.algorithm = "java".parse().ok();
+    Topology::parse(text.as_bytes(), &options).unwrap()
 }
 
 fn owner<'a>(topology: &'a Topology, key: &str) -> &'a str {

@@ -42,6 +42,7 @@ declare module '#wasm' {
     startFile(options: object): void;
     read(chunk: Uint8Array): void;
     endFile(): KeyFileReport;
+    check(): void;
     finish(): Rendered;
     free(): void;
   }

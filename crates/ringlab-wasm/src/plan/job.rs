@@ -6,7 +6,7 @@ use js_sys::{Array, Object, Uint8Array};
 use ringlab_core::keyspace::{self, KeyError};
 use ringlab_plan::internal::Dump;
 use ringlab_plan::placement::topology::Hashed;
-use ringlab_plan::plan::{self, Analysis, Migration, MovedKey, Report};
+use ringlab_plan::plan::{self, Analysis, Migration, MovedKey, PlanError, Report};
 use ringlab_sim::internal::dataset::reader::{self, Reader};
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
@@ -32,6 +32,10 @@ trait Task {
     fn push(&mut self, key: &[u8], requests: u64, bytes: Option<u64>) -> Result<(), KeyError>;
 
     fn add_dump(&mut self, _: &Dump) -> Result<(), KeyError> {
+        Ok(())
+    }
+
+    fn check(&self) -> Result<(), PlanError> {
         Ok(())
     }
 
@@ -157,6 +161,15 @@ impl Job {
         report_to_js(self.reader.report())
     }
 
+    /// Checks a migration's moves so far, before they are used.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Migration::check`].
+    pub fn check(&self) -> Result<(), JsValue> {
+        self.task.check().map_err(plan_error)
+    }
+
     /// Returns the result.
     ///
     /// # Errors
@@ -211,6 +224,10 @@ impl<R: Report + Serialize + 'static> Task for Analysis<R> {
 }
 
 impl Task for Moves {
+    fn check(&self) -> Result<(), PlanError> {
+        self.0.check()
+    }
+
     /// Random keys are not worth listing.
     fn with_hash_space(self: Box<Self>) -> Box<dyn Task> {
         self
@@ -235,6 +252,7 @@ impl Task for Moves {
         for row in 0..keyspace.len() {
             self.push(keyspace.key(row), 0, None).map_err(key_error)?;
         }
+        self.check().map_err(plan_error)?;
         Ok(JsValue::UNDEFINED)
     }
 }

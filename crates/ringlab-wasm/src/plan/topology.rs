@@ -90,12 +90,12 @@ impl Topology {
     ///
     /// # Errors
     ///
-    /// Fails like [`plan::Locator::new`].
+    /// Fails like [`plan::locate`].
     pub fn locate(&self, keys: Vec<Uint8Array>, options: &Object) -> Result<JsValue, JsValue> {
         let options: plan::Options = parse_options(options)?;
         let mut locator = plan::Locator::new(&self.0, &options.algorithms).map_err(plan_error)?;
         let locations = locator.locate_all(keys.into_iter().map(|key| key.to_vec()));
-        locator.check().map_err(plan_error)?;
+        let locations = locations.map_err(plan_error)?;
         to_js(&(&locations, locations.document()))
     }
 

@@ -67,6 +67,7 @@ impl Reducible for Draft {
                     draft.replaced = Some(self.inputs.clone());
                 }
                 inputs.config = Config {
+                    algorithm: super::examples::partitioner(&text),
                     text,
                     ..Config::default()
                 };

@@ -20,3 +20,9 @@ pub(super) fn find(text: &str) -> Option<usize> {
         .iter()
         .position(|(_, example)| example.trim() == text.trim())
 }
+
+/// Returns the partitioner of the Kafka example's producers, if this is its text.
+pub(super) fn partitioner(text: &str) -> Option<String> {
+    let (label, _) = EXAMPLES[find(text)?];
+    (label == "Kafka").then(|| "kafka-java".to_owned())
+}

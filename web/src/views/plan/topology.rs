@@ -160,6 +160,11 @@ fn choices(draft: &DraftHandle, choices: &Choices) -> Html {
         .iter()
         .position(|name| config.algorithm.as_ref() == Some(name))
         .map_or(0, |index| index + 1);
+    let (hashing, unchosen) = if algorithms.iter().all(|name| name.starts_with("kafka-")) {
+        ("Partitioner", "Unknown")
+    } else {
+        ("Hashing", "Default")
+    };
     let on_algorithm = configure(draft, move |config, index: usize| {
         config.algorithm = index
             .checked_sub(1)
@@ -180,7 +185,7 @@ fn choices(draft: &DraftHandle, choices: &Choices) -> Html {
                 { choice("Read as", choices.systems.iter().map(String::as_str).chain(["Detect"]), system, on_system) }
             }
             if !choices.algorithms.is_empty() {
-                { choice("Hashing", ["Default"].into_iter().chain(choices.algorithms.iter().map(String::as_str)), algorithm, on_algorithm) }
+                { choice(hashing, [unchosen].into_iter().chain(choices.algorithms.iter().map(String::as_str)), algorithm, on_algorithm) }
             }
             if !choices.pools.is_empty() { { choice(if choices.has_topics { "Topic" } else { "Pool" }, pool_names, pool, on_pool) } }
             if let Some(examples) = &choices.key_types {

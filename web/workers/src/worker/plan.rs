@@ -56,6 +56,10 @@ impl From<PlanError> for Stop {
                 option: "keyType",
                 message,
             } => Problem::Other(format!("{message}, as the topology's key type")),
+            PlanError::Option {
+                option: "partitioner",
+                message,
+            } => Problem::Other(format!("{message}; choose it in the Topology card")),
             _ => Problem::Other(error.to_string()),
         })
     }

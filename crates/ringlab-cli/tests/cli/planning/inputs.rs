@@ -21,7 +21,7 @@ const SYSTEMS: [System; 9] = [
     System("cluster p carbon_ch a b c;", "", "b", "d"),
     System(include_str!("../../../../ringlab-plan/vectors/planner/cluster-nodes.txt"), "", "192.0.2.2", "192.0.2.9:81"),
     System(include_str!("../../../../ringlab-plan/vectors/planner/ring.txt"), " --replicas east=2", "192.0.2.2", "192.0.2.9,rack=r1,token=77"),
-    System(include_str!("../../../../ringlab-plan/vectors/questions/orders.txt"), "", "2", "9"),
+    System(include_str!("../../../../ringlab-plan/vectors/questions/orders.txt"), " --partitioner java", "2", "9"),
 ];
 
 /// Each flag, after the command that has it. `OLD` and `NEW` stand for the system's nodes.
@@ -121,11 +121,9 @@ fn no_system_ignores_a_flag_or_an_attribute() {
         fs::write(cli.path(&file), text).unwrap();
         let complete = |command: &str| {
             let command = command.replace("OLD", old).replace("NEW", new);
-            let needed = if command.contains("--replicas") {
-                ""
-            } else {
-                needed
-            };
+            let flag = needed.split_whitespace().next();
+            let is_given = flag.is_some_and(|flag| command.contains(flag));
+            let needed = if is_given { "" } else { needed };
             format!("{command} --topology {file} --keys keys{needed}")
         };
         for group in FLAGS.chunk_by(|a, b| words(a)[0] == words(b)[0]) {

@@ -106,7 +106,7 @@ fn the_partitions_in_a_dump_are_todays_load() {
         for command in ["plan", "plan --by requests", "balance"] {
             let report = answer(
                 &cli,
-                &format!("{command} --partitions 6 --keys dump-{dump}.txt"),
+                &format!("{command} --partitions 6 --partitioner java --keys dump-{dump}.txt"),
             );
             for side in ["/before/requests", "/after/requests"] {
                 assert_eq!(

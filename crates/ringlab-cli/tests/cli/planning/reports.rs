@@ -52,10 +52,16 @@ fn recorded(cli: &Server, name: &str) -> BTreeMap<String, Value> {
 fn owners_are_those_of_the_real_programs() {
     let cli = cli();
     for (flags, name) in [
-        ("--partitions 7 --keys dump-json-keys.txt", "json-keys"),
+        (
+            "--partitions 7 --partitioner java --keys dump-json-keys.txt",
+            "json-keys",
+        ),
         ("--partitions 7 --keys dump-console.txt", "plain-keys"),
         ("--partitions 7 --partitioner murmur2_random", "plain-keys"),
-        ("--partitions 7 --key-type bigint", "long-keys"),
+        (
+            "--partitions 7 --key-type bigint --partitioner java",
+            "long-keys",
+        ),
         (
             "--partitions 7 --key-type long --partitioner kafkajs",
             "long-keys",
@@ -106,10 +112,10 @@ fn headlines_answer_the_question() {
         ("plan --partitions 7 --keys dump-other-client.txt --key-column 2", "Warning: 19 of", "written by the librdkafka partitioner"),
         ("plan --partitions 7 --keys dump-other-client.txt --partitioner librdkafka", "The busiest", "The dump agrees"),
         ("plan --partitions 12 --keys dump-console.txt", "Warning", "set the partition count to 7"),
-        ("plan --partitions 7 --keys dump-null-keys.txt --key-column 1 --by requests", "20 of 40 records have no key", "15.0% of the requests"),
-        ("plan --partitions 7 --keys dump-empty-keys.txt", "20 of 40 records have an empty key", "is 2, with 50.0% of the requests"),
+        ("plan --partitions 7 --partitioner java --keys dump-null-keys.txt --key-column 1 --by requests", "20 of 40 records have no key", "15.0% of the requests"),
+        ("plan --partitions 7 --keys dump-empty-keys.txt --partitioner java", "20 of 40 records have an empty key", "is 2, with 50.0% of the requests"),
         ("plan --partitions 7 --keys dump-empty-keys.txt --partitioner librdkafka", "20 of 40 records have an empty key", "counts for no partition"),
-        ("plan --partitions 7 --keys hot-keys.csv", "The busiest of 7 partitions is 6, with 97.9% of the requests", ""),
+        ("plan --partitions 7 --keys hot-keys.csv --partitioner java", "The busiest of 7 partitions is 6, with 97.9% of the requests", ""),
         ("plan --topology describe.txt --disable 1", "The change leaves 3 partitions with fewer in-sync replicas, but takes none offline", "Broker 2 becomes the leader of partition 2"),
         ("plan --topology describe.txt --disable 1 --disable 2", "The change leaves partitions 0, 1, 2 with too few", "Broker 0 will lead every"),
         ("plan --topology describe-two-topics.txt --topic audit --remove 1", "The change takes partition 0 offline", "100.0%"),
@@ -125,7 +131,7 @@ fn headlines_answer_the_question() {
         ("failures --topology kcat-metadata.txt", "Every key keeps its quorums if any one broker fails", ""),
         ("failures --topology strict.txt", "Topic t has 2 replicas, but its min.insync.replicas is 3", "before Kafka 3.7"),
         ("locate --topology offsets.txt billing", "\"billing\" is in partition 9, whose leader is broker 1.", ""),
-        ("locate --partitions 7 truck-0 --algorithms librdkafka", "\"truck-0\" is in partition 0; under kafka-librdkafka it is in partition 3.", ""),
+        ("locate --partitions 7 truck-0 --partitioner java --algorithms librdkafka", "\"truck-0\" is in partition 0; under kafka-librdkafka it is in partition 3.", ""),
         ("plan --topology carbon.conf --to relay-carbon-ch.conf --keys many-metrics.txt", "The change moves 0 of 600", ""),
         ("plan --topology relay.conf --to relay-two-copies.conf --keys many-metrics.txt", "The change moves 0 of 600", "600 of 600 keys (100.0%) stay in place and gain a copy"),
         ("plan --topology sys.conf --keys many-metrics.txt", "The relay's rules keep 489 of 600 keys from this cluster", "shop.web0.load"),
@@ -152,13 +158,22 @@ fn a_dump_shows_its_key_type() {
     };
     let dump: String = recorded(&cli, "long-keys").into_iter().map(line).collect();
     fs::write(cli.path("longs"), dump).unwrap();
-    let located = cli.json(&words("locate --partitions 7 --keys longs"));
+    let locate = "locate --partitions 7 --keys longs";
+    cli.fails(&words(locate), 1, "the dump fits java; set --partitioner");
+    cli.fails(
+        &words(&format!("{locate} --partitioner java")),
+        1,
+        "long or string; set --key-type",
+    );
+    let located = cli.json(&words(&format!(
+        "{locate} --partitioner java --key-type string"
+    )));
     assert!(
         located["summary"]
             .to_string()
             .contains("set the key type to bigint")
     );
-    let located = cli.json(&words("locate --partitions 7 --keys longs --key-type long"));
+    let located = cli.json(&words(&format!("{locate} --key-type long")));
     assert_eq!(located["partitionCheck"]["matching"], 20);
 }
 
@@ -173,7 +188,8 @@ fn kafka_reports_use_only_kafkas_terms() {
         "failures",
         "compare",
     ] {
-        let command = format!("{command} --topology describe.txt --keys hot-keys.csv");
+        let command =
+            format!("{command} --topology describe.txt --partitioner java --keys hot-keys.csv");
         let report = cli.ok(&words(&command)).to_lowercase();
         assert!(
             !report.contains("node") && !report.contains("owner"),
@@ -194,6 +210,8 @@ fn refusals_give_a_remedy_that_works() {
         ("plan --topology relay.conf --algorithm dalli --to to-pymemcache.json", "leave out --algorithm"),
         ("plan --nodes 3 --algorithm jump --virtual-nodes 3", "leave out --virtual-nodes"),
         ("failures --nodes 3 --local-quorum", "leave out --local-quorum"),
+        ("locate --partitions 7 truck-0", "kafkajs-legacy; set --partitioner"),
+        ("plan --topology describe.txt --keys hot-keys.csv", "kafkajs-legacy; set --partitioner"),
         ("plan --topology describe-two-topics.txt", "audit, trips; set --topic"),
         ("plan --topology describe.txt --disable 9", "the brokers are: 0, 1, 2"),
         ("plan --topology describe.txt --add 1", "broker 1 already exists"),

@@ -16,8 +16,9 @@ pub(crate) struct NamedConfig {
 /// How a pool picks servers. If no pool is named, the earliest kind is preferred.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Balancing {
-    Consistent,
     Hashed,
+    /// A Kafka topic that the brokers write themselves.
+    Internal,
     Other,
 }
 

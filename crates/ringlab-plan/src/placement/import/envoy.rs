@@ -49,7 +49,7 @@ pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
                 if resources.routes.is_only_mirror(name.text()) {
                     Balancing::Other
                 } else {
-                    Balancing::Consistent
+                    Balancing::Hashed
                 },
                 config(&resources, name.text(), cluster, is_ring, settings),
             ),

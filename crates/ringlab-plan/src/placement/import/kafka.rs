@@ -150,9 +150,9 @@ impl Topic {
         let name = Word { text, line, column };
         // Any other topic is preferred to an internal one.
         let (balancing, partitioner) = if INTERNAL_TOPICS.contains(&text) {
-            (Balancing::Hashed, Partitioner::COORDINATOR)
+            (Balancing::Internal, Partitioner::COORDINATOR)
         } else {
-            (Balancing::Consistent, Partitioner::JAVA)
+            (Balancing::Hashed, Partitioner::JAVA)
         };
         NamedConfig::new(name, balancing, self.config(name, partitioner))
     }
@@ -182,6 +182,7 @@ impl Topic {
             settings: Settings::Kafka(Kafka {
                 partitioner,
                 key_type: None,
+                is_assumed: false,
             }),
             hashed: None,
             nodes: self.partitions.into_iter().map(node).collect(),

@@ -58,7 +58,6 @@ fn upstream(name: Word<'_>, body: &[Word<'_>]) -> NamedConfig {
     // The last method wins.
     let method = directives().rfind(|words| METHODS.contains(&words[0].text));
     let balancing = match method {
-        Some([_, _, modifier, ..]) if modifier.text == "consistent" => Balancing::Consistent,
         Some([method, ..]) if matches!(method.text, "hash" | "ip_hash") => Balancing::Hashed,
         _ => Balancing::Other,
     };

@@ -223,6 +223,23 @@ impl Header {
         candidates.min_by_key(|(_, header)| known(header) == 1)
     }
 
+    /// Refuses columns such as `hostname` and `ip` without a `name`, because a node's name decides its keys.
+    fn check_name(&self, line: Word<'_>) -> Result<(), ImportError> {
+        let giving = |attribute| {
+            let columns = self.columns.iter().zip(placed_cells(line, self.delimiter));
+            columns.filter(move |(column, _)| Node::canonical(column) == attribute)
+        };
+        match giving("address").collect::<Vec<_>>()[..] {
+            [(first, _), (second, cell), ..] if giving("name").next().is_none() => {
+                Err(cell.error(format!(
+                    "the columns {first:?} and {second:?} could each name the nodes: rename the one \
+                     that your clients hash to \"name\""
+                )))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Warns of each column that a later one overrides, as `ip` does `hostname`.
     fn rival_columns(&self) -> impl Iterator<Item = String> {
         let known = || self.columns.iter().filter(|column| is_known(column));
@@ -306,6 +323,7 @@ impl NodeList {
                 }
                 self.warnings.push(format!("ignored the column {column:?}"));
             }
+            header.check_name(line)?;
             self.warnings.extend(header.rival_columns());
         }
         for line in lines {

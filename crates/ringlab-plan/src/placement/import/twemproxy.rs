@@ -51,7 +51,7 @@ pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
         // Every pool shards, so none is preferred for its distribution.
         Ok(NamedConfig::new(
             name.word(),
-            Balancing::Consistent,
+            Balancing::Hashed,
             pool(name.word(), settings),
         ))
     };

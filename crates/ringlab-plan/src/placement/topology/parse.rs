@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::sync::Arc;
 
+use super::assumptions::JAVA_IS_ASSUMED;
 use super::node::list;
 use super::overweight::name_heaviest;
 use super::router::{Kafka, SlotRouter, TokenRouter};
@@ -21,15 +22,14 @@ use crate::placement::{CassandraStrategy, PlacementError, REDIS_SLOTS};
 pub struct ParseOptions {
     /// The system, which is otherwise detected.
     pub system: Option<Source>,
-    /// The pool, upstream, backend or Envoy cluster. It may be omitted if only one hashes, or only
-    /// one hashes consistently.
+    /// The pool, upstream, backend or Envoy cluster. It may be omitted if only one hashes.
     pub pool: Option<String>,
     /// The number of copies. For Cassandra it selects `SimpleStrategy`.
     pub replicas: Option<usize>,
     /// The replication factors of Cassandra's `NetworkTopologyStrategy`.
     pub datacenters: Vec<(String, usize)>,
     /// The algorithm for a node list, or the partitioner for a Kafka topic. Defaults to Ringlab's
-    /// ring, or to the Java client's partitioner.
+    /// ring. A topic gets the Java client's partitioner, but the planner asks before it relies on that.
     pub algorithm: Option<Descriptor>,
     /// The type of Cassandra's partition key or Kafka's record key. Defaults to text.
     pub key_type: Option<KeyType>,
@@ -204,17 +204,9 @@ impl Topology {
         mut pools: Vec<NamedConfig>,
         options: &ParseOptions,
     ) -> Result<Self, TopologyError> {
-        let wanted = options.pool.as_deref();
-        let pool = pools.remove(choose(&pools, wanted, "pool")?);
+        let pool = pools.remove(choose(&pools, options.pool.as_deref(), "pool")?);
         let name = pool.name.clone();
-        let mut config = pool.into_config()?;
-        pools.retain(|other| other.balancing != Balancing::Other);
-        if wanted.is_none() && !pools.is_empty() {
-            config.warnings.push(format!(
-                "chose pool {name:?}; the file also has: {}",
-                list(pools.iter().map(|pool| &pool.name))
-            ));
-        }
+        let config = pool.into_config()?;
         Ok(Self {
             pool: Some(name),
             hashed: config.hashed,
@@ -264,9 +256,7 @@ impl Topology {
         } else {
             config.settings = Settings::Kafka(options.producer(options.algorithm)?);
             if options.algorithm.is_none() && !lacks_topic {
-                config
-                    .warnings
-                    .push("the producers choose the partitioner, and Java's is assumed".to_owned());
+                config.warnings.push(JAVA_IS_ASSUMED.to_owned());
             }
         }
         Ok(Self {
@@ -385,9 +375,14 @@ fn overridden<T: PartialEq + Display>(
 impl ParseOptions {
     /// Returns the settings of a Kafka producer, which is Java's by default.
     fn producer(&self, partitioner: Option<Descriptor>) -> Result<Kafka, TopologyError> {
+        let is_assumed = partitioner.is_none();
         let partitioner = partitioner.map_or_else(|| "kafka-java".parse(), Ok)?;
-        Kafka::new(partitioner, self.key_type.as_ref())
-            .map_err(|error| bad_option("key_type", error.to_string()))
+        let kafka = Kafka::new(partitioner, self.key_type.as_ref())
+            .map_err(|error| bad_option("key_type", error.to_string()))?;
+        Ok(Kafka {
+            is_assumed,
+            ..kafka
+        })
     }
 
     /// Rejects options that would have no effect.

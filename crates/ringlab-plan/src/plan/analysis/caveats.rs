@@ -2,6 +2,7 @@
 
 use ringlab_core::keyspace::Load;
 
+use crate::placement::system::kafka::Partitioner;
 use crate::placement::topology::{Altered, KeyKind, LogField, Topology, Unhashed};
 use crate::plan::dump::Recorded;
 use crate::plan::format::{self, count, plural, verb};
@@ -10,7 +11,7 @@ use crate::plan::options::invalid;
 use crate::plan::{Dump, PartitionCheck, PlanError};
 
 /// The number of keys from which their type is guessed.
-const GUESSES_MAX: u64 = 1_000;
+pub(crate) const GUESSES_MAX: u64 = 1_000;
 /// The most characters of a key that a message quotes.
 const QUOTED_MAX: usize = 60;
 
@@ -167,12 +168,6 @@ impl Caveats {
             // Every record counts for its partition, whatever its key.
             return sentences;
         }
-        if let Some(kind) = self.doubtful_type() {
-            sentences.push(format!(
-                "Warning: these keys look like {kind} values, but are hashed as text; the owners \
-                 are wrong unless the column is text, so set the key type."
-            ));
-        }
         if self.mismatched > 0 {
             let remedy = if hashed.field == LogField::Client {
                 "; in a log, choose the column \"client\""
@@ -276,16 +271,6 @@ impl Caveats {
                 altered.reason
             )
         });
-        // Producers often write numbers as strings, so this is less alarming than in Cassandra.
-        let serializer = match self.suspected_type() {
-            _ if !self.has_records || self.partition_check.is_some() => None,
-            Some("int or bigint") => Some("integers or longs"),
-            Some("blob") => Some("raw bytes"),
-            _ => None,
-        };
-        let suspected = serializer.map(|kind| {
-            format!("These keys are hashed as strings. If the producer serializes {kind}, set the key type.")
-        });
         let padded = self.padded.as_ref().map(|(example, number)| {
             format!(
                 "Trailing or leading spaces change the owner of {} of {}, such as {example}. If the \
@@ -294,23 +279,41 @@ impl Caveats {
                 plural(self.total.keys, "key"),
             )
         });
-        [padded, altered, suspected].into_iter().flatten().collect()
+        [padded, altered].into_iter().flatten().collect()
     }
 
-    /// Asks for the key type if hashing the keys as text would probably give the wrong owners.
-    pub(crate) fn require_key_type(&self) -> Result<(), PlanError> {
-        self.doubtful_type().map_or(Ok(()), |kind| {
-            let message = format!(
-                "these keys look like {kind} values, and their owners depend on the column's type, \
-                 so give that type, or text"
-            );
-            Err(invalid("keyType", message))
-        })
-    }
-
-    /// Kafka's producers often write numbers as strings, so their keys only get a note.
-    fn doubtful_type(&self) -> Option<&'static str> {
-        self.suspected_type().filter(|_| !self.has_records)
+    /// Asks for a setting that was only assumed, if the keys' owners depend on it.
+    pub(crate) fn require_settings(&self) -> Result<(), PlanError> {
+        let check = self.partition_check.as_ref();
+        if self.total.keys == 0 || check.is_some_and(|check| check.matching == check.checked) {
+            return Ok(());
+        }
+        if self.topology.assumes_partitioner() {
+            let names = Partitioner::PRODUCERS
+                .map(Partitioner::short_name)
+                .join(", ");
+            let mut message =
+                format!("a key's partition depends on the producer's partitioner, one of: {names}");
+            let writer = check.and_then(|check| Partitioner::named(check.writer.as_ref()?));
+            message.extend(writer.map(|writer| format!("; the dump fits {}", writer.short_name())));
+            return Err(invalid("partitioner", message));
+        }
+        let Some(kind) = self.suspected_type() else {
+            return Ok(());
+        };
+        let question = match kind {
+            _ if !self.has_records => {
+                "owners depend on the column's type, so give that type, or text"
+            }
+            "int or bigint" => {
+                "partitions depend on the producer's serializer, so give integer, long or string"
+            }
+            "blob" => "partitions depend on the producer's serializer, so give hex or string",
+            // Kafka has only a string serializer for the other kinds.
+            _ => return Ok(()),
+        };
+        let message = format!("these keys look like {kind} values, and their {question}");
+        Err(invalid("keyType", message))
     }
 
     fn suspected_type(&self) -> Option<&'static str> {

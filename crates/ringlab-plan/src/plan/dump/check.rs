@@ -129,6 +129,7 @@ impl Writer {
                         kafka: Kafka {
                             partitioner,
                             key_type: key_type.clone(),
+                            is_assumed: false,
                         },
                         partitions,
                     })

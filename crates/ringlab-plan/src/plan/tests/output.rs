@@ -8,7 +8,9 @@ use super::*;
 #[test]
 fn reports_escape_keys() {
     let topology = Topology::new(Descriptor::RING, vec![Node::new("@a")]).unwrap();
-    let document = locate(&topology, [&b"=1,\"2\""[..], b"<b>|\x1b\xff"]).document();
+    let document = locate(&topology, [&b"=1,\"2\""[..], b"<b>|\x1b\xff"])
+        .unwrap()
+        .document();
     assert_eq!(
         document.csv(),
         "Key,Owner\n\"'=1,\"\"2\"\"\",'@a\n<b>|\\u{1b}\\xff,'@a\n"

@@ -9,10 +9,9 @@ use super::*;
 fn topic(partition: &str) -> Topology {
     let heading =
         "Topic: t\tPartitionCount: 1\tReplicationFactor: 3\tConfigs: min.insync.replicas=2";
-    parse(&format!(
+    java_topic(&format!(
         "{heading}\n\tTopic: t\tPartition: 0\tLeader: 1\t{partition}\n"
     ))
-    .unwrap()
 }
 
 fn names(topology: &Topology) -> Vec<&str> {

@@ -189,7 +189,7 @@ fn dalli_hashes_a_long_key_as_it_shortens_it() {
         "é".repeat(212) + ":md5:569442b2266f3cadb9e110c06f5666e7",
     );
     assert_eq!(owner(&dalli, &long), owner(&dalli, &short));
-    let notes = plan::locate(&dalli, [long, "é".repeat(250)]).notes;
+    let notes = plan::locate(&dalli, [long, "é".repeat(250)]).unwrap().notes;
     assert!(
         notes[0].starts_with("1 of 2 keys is hashed in another form"),
         "{notes:?}"
@@ -209,7 +209,7 @@ fn a_whisper_path_stands_for_its_metric() {
     }
     let relay = parse("cluster c carbon_ch a b c;").unwrap();
     assert_eq!(
-        plan::locate(&relay, ["./a/b.wsp"]).keys,
+        plan::locate(&relay, ["./a/b.wsp"]).unwrap().keys,
         [Location::new(&relay, b"a.b")]
     );
 }

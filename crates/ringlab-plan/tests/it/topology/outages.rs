@@ -286,7 +286,7 @@ fn kafka_headlines_follow_from_the_in_sync_replicas() {
                 live.join(",")
             )?;
         }
-        let topic = parse(&text)?;
+        let topic = java_topic(&text);
         let report = run(plan::failures(&topic, &Options::default())?);
         let lagging = partitions
             .iter()
@@ -316,7 +316,7 @@ fn kafka_headlines_follow_from_the_in_sync_replicas() {
 fn kafka_elects_the_first_in_sync_replica_in_assignment_order() {
     let text = "Topic:t PartitionCount:1 ReplicationFactor:3 Configs:\n\
                 Topic: t Partition: 0 Leader: 7 Replicas: 8,9,7,10 Isr: 7,10,9 Adding Replicas: 8 Removing Replicas:";
-    let report = run(plan::failures(&parse(text).unwrap(), &Options::default()).unwrap());
+    let report = run(plan::failures(&java_topic(text), &Options::default()).unwrap());
     let leader = report
         .nodes
         .iter()

@@ -122,11 +122,12 @@ fn the_same_text_is_not_always_the_same_process() {
     for text in [
         "backend p\n balance hdr(key)\n server-template s 3 cache.example:80 resolvers dns\n",
         "a address=10.0.0.1\nb address=10.0.0.1\nc address=10.0.0.1\n",
-        " broker 1 at x:9092\n broker 2 at x:9092\n broker 3 at x:9092\n topic \"t\" with 1 partitions:\n  \
-         partition 0, leader 1, replicas: 1,2,3, isrs: 1,2,3\n",
     ] {
         assert_eq!(failures(&parse(text).unwrap()).nodes.len(), 3, "{text}");
     }
+    let brokers = " broker 1 at x:9092\n broker 2 at x:9092\n broker 3 at x:9092\n topic \"t\" with 1 partitions:\n  \
+                   partition 0, leader 1, replicas: 1,2,3, isrs: 1,2,3\n";
+    assert_eq!(failures(&java_topic(brokers)).nodes.len(), 3);
 }
 
 #[test]

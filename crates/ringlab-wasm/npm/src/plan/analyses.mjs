@@ -58,6 +58,7 @@ export async function* keysToMove(before, after, keys) {
     moves.splice(0).map(([keyBytes, from, to]) => ({ key: decoder.decode(keyBytes), keyBytes, from, to }));
   const job = attempt(() => Job.migration(rawOf(before, Topology), rawOf(after, Topology), moves));
   for await (const report of feed(job, keys)) {
+    attempt(() => job.check());
     yield* drain();
     if (report?.badRows) console.warn(`ringlab: keysToMove skipped bad rows. ${report.sentences.join(' ')}`);
   }

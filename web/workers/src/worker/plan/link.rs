@@ -85,5 +85,13 @@ pub(crate) fn decode(fragment: &str) -> Result<(Option<SharedPlan>, &str), LinkE
         return Err(LinkError::TooLong);
     }
     let plan = unpack(packed, JSON_BYTES_MAX).and_then(|json| serde_json::from_slice(&json).ok());
-    Ok((Some(plan.ok_or(LinkError::Broken)?), run))
+    let mut plan: SharedPlan = plan.ok_or(LinkError::Broken)?;
+    let config = &mut plan.inputs.config;
+    // In that format, a Kafka topic without a partitioner has Java's.
+    if fragment.starts_with(FIRST_PREFIX) && config.text.contains("PartitionCount") {
+        config
+            .algorithm
+            .get_or_insert_with(|| "kafka-java".to_owned());
+    }
+    Ok((Some(plan), run))
 }

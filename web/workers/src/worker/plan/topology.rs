@@ -5,6 +5,7 @@ use std::error::Error;
 use ringlab_core::ring::{NodeId, NodeSpec, Ring, RingError, Weight};
 use ringlab_core::store::model::settings::Setting;
 use ringlab_plan::placement::PlacementError;
+use ringlab_plan::placement::registry::{self, Family};
 use ringlab_plan::placement::topology::{Edit, Node, ParseOptions, Source, Topology};
 use ringlab_plan::plan::{Change, PlanError};
 use ringlab_sim::internal::engine::protocol::ClusterSpec;
@@ -46,8 +47,7 @@ pub(super) fn choices(config: &Config) -> Choices {
     if config.is_simulated() {
         return choices;
     } else if let Some(saved) = restore(config) {
-        choices.has_local_quorum = saved.is_ok_and(|topology| topology.datacenters().len() > 1);
-        return choices;
+        return saved.as_ref().map_or(choices, still_open);
     }
     let contents = Topology::inspect(config.text.as_bytes(), system(config));
     if contents.is_err() || config.system.is_some() {
@@ -85,6 +85,18 @@ pub(super) fn choices(config: &Config) -> Choices {
     choices
 }
 
+/// Returns what a saved topology leaves open.
+fn still_open(topology: &Topology) -> Choices {
+    let partitioners = registry::all().filter(|entry| entry.family() == Family::Kafka);
+    let partitioners = partitioners.filter(|_| topology.assumes_partitioner());
+    Choices {
+        algorithms: partitioners.map(|entry| entry.name().to_owned()).collect(),
+        key_types: topology.assumes_text().then(|| "text or int".to_owned()),
+        has_local_quorum: topology.datacenters().len() > 1,
+        ..Choices::default()
+    }
+}
+
 pub(super) fn open(
     config: &Config,
     choices: &Choices,
@@ -93,9 +105,6 @@ pub(super) fn open(
     if config.is_simulated() {
         let ring = Ring::with_nodes(spec.settings.virtual_nodes, spec.nodes.iter().cloned())?;
         return Ok(Topology::from_ring(ring, spec.settings.replication()));
-    }
-    if let Some(saved) = restore(config) {
-        return Ok(saved?);
     }
     let mut options = ParseOptions::default();
     options.all_topics = config.pool != choices.pool;
@@ -108,6 +117,11 @@ pub(super) fn open(
     options.algorithm = algorithm.map(|name| name.parse()).transpose()?;
     if choices.key_types.is_some() && !config.key_type.trim().is_empty() {
         options.key_type = Some(config.key_type.parse()?);
+    }
+    if let Some(saved) = restore(config) {
+        let mut topology = saved?;
+        topology.settle(options.algorithm, options.key_type)?;
+        return Ok(topology);
     }
     options.pool.clone_from(&choices.pool);
     match &choices.datacenters {

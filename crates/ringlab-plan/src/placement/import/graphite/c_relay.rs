@@ -74,7 +74,7 @@ pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
             pools.push(NamedConfig::new(
                 *name,
                 if hashes {
-                    Balancing::Consistent
+                    Balancing::Hashed
                 } else {
                     Balancing::Other
                 },

@@ -92,10 +92,7 @@ pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
         let method = values.get("RELAY_METHOD");
         let method = method.map_or(section.name.with_text(default_method), Value::word);
         let (balancing, config) = if method.text == CONSISTENT {
-            (
-                Balancing::Consistent,
-                relay(section.name, &values, hash_key),
-            )
+            (Balancing::Hashed, relay(section.name, &values, hash_key))
         } else {
             let expected = method.expected("RELAY_METHOD = consistent-hashing");
             (Balancing::Other, Err(expected))

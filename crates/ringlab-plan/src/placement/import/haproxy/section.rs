@@ -115,11 +115,9 @@ impl<'a> Section<'a> {
 
     /// `shared` holds the rules outside backends, which may or may not apply to this one.
     pub(super) fn finish(self, shared: &Rewrites<'_>) -> NamedConfig {
-        let balancing = match (self.method(), self.settings.hash_type.first()) {
-            (Err(_), _) => Balancing::Other,
-            (_, Some(kind)) if kind.text == "consistent" => Balancing::Consistent,
-            _ => Balancing::Hashed,
-        };
+        let balancing = self
+            .method()
+            .map_or(Balancing::Other, |_| Balancing::Hashed);
         NamedConfig::new(self.name, balancing, self.config(shared))
     }
 

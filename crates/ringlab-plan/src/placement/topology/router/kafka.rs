@@ -20,6 +20,10 @@ pub(crate) struct Kafka {
     pub(crate) partitioner: Partitioner,
     /// `None` means text, for want of a type.
     pub(crate) key_type: Option<KeyType>,
+    /// Whether the partitioner is Java's only because none was given.
+    #[cfg_attr(feature = "serde", serde(default))]
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "std::ops::Not::not"))]
+    pub(crate) is_assumed: bool,
 }
 
 impl Kafka {
@@ -28,6 +32,17 @@ impl Kafka {
         partitioner: Descriptor,
         key_type: Option<&KeyType>,
     ) -> Result<Self, PlacementError> {
+        let kafka = Self {
+            partitioner: Partitioner::named(partitioner.name())
+                .ok_or_else(|| invalid(format!("{partitioner} is not a Kafka partitioner")))?,
+            key_type: None,
+            is_assumed: false,
+        };
+        kafka.with_key_type(key_type)
+    }
+
+    /// Fails unless Kafka has a serializer for this type.
+    pub(crate) fn with_key_type(self, key_type: Option<&KeyType>) -> Result<Self, PlacementError> {
         let serialized = |key_type: &KeyType| match key_type.to_string().as_str() {
             // Kafka's serializer writes a UUID as text, unlike Cassandra.
             "text" | "varchar" | "ascii" | "uuid" | "timeuuid" => "text".parse(),
@@ -39,11 +54,8 @@ impl Kafka {
                  long, float, double, boolean or hex"
             ))),
         };
-        Ok(Self {
-            partitioner: Partitioner::named(partitioner.name())
-                .ok_or_else(|| invalid(format!("{partitioner} is not a Kafka partitioner")))?,
-            key_type: key_type.map(serialized).transpose()?,
-        })
+        let key_type = key_type.map(serialized).transpose()?;
+        Ok(Self { key_type, ..self })
     }
 
     pub(crate) fn build(self, nodes: &[Node]) -> Built {

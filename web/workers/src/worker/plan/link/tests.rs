@@ -61,6 +61,15 @@ fn every_system_is_shared_without_the_pasted_text() {
 }
 
 #[test]
+fn a_shared_topic_still_takes_a_partitioner() {
+    let text = include_str!("../../../../../src/views/plan/examples/kafka.txt");
+    let mut config = share(text, Vec::new()).unwrap().inputs.config;
+    assert!(topology(&config).assumes_partitioner());
+    config.algorithm = Some("kafka-sarama".to_owned());
+    assert_eq!(topology(&config).name(), "kafka-sarama");
+}
+
+#[test]
 fn an_invalid_topology_is_not_shared() {
     let error = share("upstream a {", Vec::new()).unwrap_err();
     assert!(error.contains("correct the topology"));
@@ -75,6 +84,7 @@ fn the_second_format_still_opens() {
     } = decode(fragment.trim()).unwrap().0.unwrap().inputs;
     let topic = topology(&config);
     assert_eq!(topic.topics(), ["audit", "trips"]);
+    assert!(!topic.assumes_partitioner());
     let after = change(&topic, &changes)
         .unwrap()
         .apply(&topic, &[])
