@@ -1,5 +1,5 @@
 import type { System } from './import.js';
-import type { Bytes, Key, KeyRow, Keyspace, NodeSpec } from './index.js';
+import type { Bytes, HashRing, Key, KeyRow, Keyspace, NodeSpec } from './index.js';
 import type { FileContents, KeyFileOptions } from './keyfile.js';
 import type { Algorithm, AlgorithmAlias } from './placement.js';
 import type { Balance, Comparison, Failures, Locations, Measure, Plan } from './reports.js';
@@ -11,7 +11,7 @@ export type { Algorithm, AlgorithmAlias, System };
 
 export interface TopologyOptions {
   readonly nodes: Iterable<string | NodeSpec>;
-  /** Defaults to `ring`, the placement of `HashRing`. */
+  /** Defaults to `ring`, the placement of `HashRing`. To place keys in a Kafka topic, give its producers' partitioner. */
   readonly algorithm?: Algorithm | AlgorithmAlias;
   /** The copies of each key. For `nodetool ring`, the factor of `SimpleStrategy`. */
   readonly replicas?: number;
@@ -56,6 +56,8 @@ export class Topology implements Disposable {
   readonly pool: string | null;
   /** The most copies of any key. */
   readonly replicas: number;
+  /** The points per unit of weight, or `null` unless the algorithm is `ring`. */
+  readonly virtualNodes: number | null;
   readonly nodes: TopologyNode[];
   /** The ids of the Kafka brokers, if the text names them. */
   readonly brokers: string[];
@@ -90,7 +92,7 @@ export interface Change {
   /** The number of partitions to which a Kafka topic grows. */
   readonly partitions?: number;
   /** The topology to move to, instead of edits. */
-  readonly to?: Topology;
+  readonly to?: Topology | HashRing;
 }
 
 /** A key file that is streamed instead of loaded. */
@@ -152,9 +154,12 @@ export interface CompareOptions extends Change, InputOptions, Pick<PlanOptions, 
   readonly algorithms?: LocateOptions['algorithms'];
 }
 
-export interface Proposal {
-  /** Returns the resulting topology, including any proposed weights and slot moves. */
-  apply(): Topology;
+export interface Proposal<T extends Topology | HashRing = Topology> {
+  /**
+   * Returns the resulting topology, including any proposed weights and slot moves. For a `HashRing` it returns a new
+   * ring, without the disabled nodes and without a `cache`.
+   */
+  apply(): T;
 }
 
 /** One copy to make. `keyBytes` is exact even if the key is not UTF-8. */
@@ -166,15 +171,15 @@ export interface KeyMove {
 }
 
 /** Finds the owners of keys. */
-export function locate(topology: Topology, keys: Key | Iterable<Key>, options?: LocateOptions): Locations;
+export function locate(topology: Topology | HashRing, keys: Key | Iterable<Key>, options?: LocateOptions): Locations;
 /** Counts what a change moves. Without a change, reports today's balance and hot keys. With `null` as
  * the keys, this and the other analyses answer in shares of the hash space. */
-export function plan(topology: Topology, keys: Keys | null, options?: PlanOptions): Promise<Plan & Proposal>;
+export function plan<T extends Topology | HashRing = Topology>(topology: T, keys: Keys | null, options?: PlanOptions): Promise<Plan & Proposal<T>>;
 /** Proposes weights or slot moves that lower the busiest node's load. */
-export function balance(topology: Topology, keys: Keys | null, options?: BalanceOptions): Promise<Balance & Proposal>;
+export function balance<T extends Topology | HashRing = Topology>(topology: T, keys: Keys | null, options?: BalanceOptions): Promise<Balance & Proposal<T>>;
 /** Evaluates the outage of each node, pair, host and zone. */
-export function failures(topology: Topology, keys: Keys | null, options?: FailureOptions): Promise<Failures>;
+export function failures(topology: Topology | HashRing, keys: Keys | null, options?: FailureOptions): Promise<Failures>;
 /** Makes the same change under each algorithm. Without a change, adds one node. */
-export function compare(topology: Topology, keys: Keys | null, options?: CompareOptions): Promise<Comparison>;
+export function compare(topology: Topology | HashRing, keys: Keys | null, options?: CompareOptions): Promise<Comparison>;
 /** Lists the exact keys to copy, once for each new owner. */
-export function keysToMove(before: Topology, after: Topology, keys: Keys): AsyncIterableIterator<KeyMove>;
+export function keysToMove(before: Topology | HashRing, after: Topology | HashRing, keys: Keys): AsyncIterableIterator<KeyMove>;

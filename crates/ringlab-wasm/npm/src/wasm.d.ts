@@ -26,7 +26,8 @@ declare module '#wasm' {
 
   export class Topology {
     constructor(text: Uint8Array, options: object);
-    describe(): object;
+    static ofRing(ring: object): Topology;
+    describe(): Pick<import('./plan.js').Topology, 'description' | 'nodes' | 'virtualNodes'>;
     locate(keys: Uint8Array[], options: object): Rendered;
     edits(edits: object): Change;
     asTarget(): Change;

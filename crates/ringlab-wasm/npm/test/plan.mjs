@@ -21,6 +21,7 @@ export function planning(folder) {
   const installed = createRequire(join(folder, 'package.json'));
   const entry = installed('ringlab/plan');
   changes(entry);
+  rings(entry, installed('ringlab').HashRing);
   analyses(entry);
   keyFiles(entry);
   documentedColumns(entry);
@@ -47,7 +48,7 @@ export function planning(folder) {
   });
 }
 
-function kafka({ Topology, failures, locate, plan }) {
+function kafka({ Topology, failures, keysToMove, locate, plan }) {
   const report = (name) => readFileSync(new URL(`../../../ringlab-plan/vectors/reports/${name}`, import.meta.url));
   check('a Kafka dump is read as it is, and checked against its partitions', async () => {
     const topic = new Topology({ nodes: Array.from('0123456'), algorithm: 'kafkajs' });
@@ -59,8 +60,17 @@ function kafka({ Topology, failures, locate, plan }) {
     for (const { name, before } of nodes) assert.equal(before.keys, recorded.filter((owner) => owner === name).length);
     assert.deepEqual(locate(topic, 'truck-0', { algorithms: ['librdkafka'] }).keys[0].alternatives, ['3']);
   });
-  check('edits of a described topic name brokers', async () => {
+  check('no key is placed by a partitioner that was not given', async () => {
     const topic = Topology.parse(report('describe.txt'));
+    const asks = { code: 'BAD_OPTION', message: /`algorithm`.*partitioner/ };
+    assert.throws(() => locate(topic, 'a'), asks);
+    await assert.rejects(plan(topic, KEYS), asks);
+    const grown = (await plan(topic, null, { partitions: 5 })).apply();
+    await assert.rejects(keysToMove(topic, grown, { file: [CSV] }).next(), asks);
+    await assert.rejects(keysToMove(topic, grown, KEYS).next(), asks);
+  });
+  check('edits of a described topic name brokers', async () => {
+    const topic = Topology.parse(report('describe.txt'), { algorithm: 'kafka-java' });
     const { stranded, nodes } = await plan(topic, KEYS, { disable: '1' });
     assert.deepEqual([stranded.keys, nodes[2].leaderBefore, nodes[2].leaderAfter], [0, '1', '2']);
     assert.deepEqual((await plan(topic, KEYS, { add: '3' })).apply().brokers, ['0', '1', '2', '3']);
@@ -110,6 +120,51 @@ function changes({ HashRing, Keyspace, Topology, keysToMove, locate, plan }) {
     assert.match(result.toCsv('transfers'), new RegExp(`^cache-2,cache-1,${result.moved.keys},`, 'm'));
     assert.deepEqual(JSON.parse(JSON.stringify(result)), { ...result });
     assert.throws(() => result.toCsv('moves'), { code: 'BAD_OPTION', message: /transfers/ });
+  });
+}
+
+function rings({ HashRing: OwnRing, Topology, balance, keysToMove, locate, plan }, PlainRing) {
+  const nodes = [
+    'amber',
+    { name: 'Birch, the 2nd', weight: 1.234, zone: 'eu west' },
+    { name: '木\u00a0', weight: 0.5 },
+    { name: 'drained', weight: 0 },
+    '192.0.2.1:11211',
+    '007',
+    'null',
+  ];
+  for (const [entry, Ring] of Object.entries({ 'ringlab/plan': OwnRing, ringlab: PlainRing })) {
+    check(`a plan of a ring from ${entry} gives the planned ring`, async () => {
+      const ring = new Ring({ nodes, virtualNodes: 512 });
+      const expected = ring.clone().remove('amber').reweight('007', 2).add('elm');
+      const moving = KEYS.filter((key) => ring.primary(key) !== expected.primary(key));
+      const result = await plan(ring, KEYS, { add: 'elm', remove: 'amber', reweight: { '007': 2 } });
+      assert.equal(result.moved.keys, moving.length);
+      const moves = await Array.fromAsync(keysToMove(ring, result.apply(), KEYS), ({ key }) => key);
+      assert.deepEqual(moves, moving);
+      ring.free();
+      assert.ok(result.apply() instanceof Ring);
+      assert.deepEqual(result.apply().toJSON(), expected.toJSON());
+    });
+  }
+  check('the ring of any change has the owners of its topology', async () => {
+    const ring = new OwnRing({ nodes: NODES, virtualNodes: 7 });
+    const to = new OwnRing({ nodes: ['amber', 'elm'], virtualNodes: 3 });
+    for (const propose of [
+      (subject) => plan(subject, ROWS, { disable: 'birch' }),
+      (subject) => plan(subject, ROWS, { to }),
+      (subject) => balance(subject, ROWS, { budget: 0.5 }),
+    ]) {
+      const [planned, topology] = [await propose(ring), await propose(new Topology(ring.toJSON()))].map((result) =>
+        result.apply(),
+      );
+      const owners = locate(topology, KEYS).keys.map(({ owners }) => owners[0]);
+      assert.deepEqual(planned.primaryMany(KEYS), owners);
+      assert.notDeepEqual(ring.primaryMany(KEYS), owners);
+      assert.equal(topology.virtualNodes, planned.virtualNodes);
+    }
+    const switched = await plan(ring, KEYS, { to: new Topology({ nodes: NODES, algorithm: 'maglev' }) });
+    assert.throws(() => switched.apply(), { code: 'BAD_OPTION', message: /maglev/ });
   });
 }
 
@@ -190,7 +245,7 @@ function documentedColumns({ Topology, locate, plan, balance, failures, compare 
       await balance(Topology.parse(REDIS), ROWS),
     ];
     for (const file of ['nutcracker.yml', 'cluster-nodes.txt', 'orders.txt']) {
-      const topology = Topology.parse(read(`examples/${file}`));
+      const topology = Topology.parse(read(`examples/${file}`), file === 'orders.txt' ? { algorithm: 'java' } : {});
       reports.push(locate(topology, KEYS));
       for (const analyse of [plan, failures]) reports.push(await analyse(topology, ROWS));
     }

@@ -1,6 +1,7 @@
 //! Topologies and the changes to them.
 
 use js_sys::{Object, Uint8Array};
+use ringlab_core::ring::Ring;
 use ringlab_plan::placement::topology::{Edit, Node, Role};
 use ringlab_plan::placement::{self, PlacementError};
 use ringlab_plan::plan::{self, Report, SlotMove};
@@ -33,12 +34,29 @@ struct Edits {
     partitions: Option<usize>,
 }
 
+/// What a `HashRing`'s `toJSON` gives.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct SavedRing {
+    nodes: Vec<SavedNode>,
+    virtual_nodes: u32,
+}
+
+#[derive(Deserialize)]
+struct SavedNode {
+    name: String,
+    weight: f64,
+    zone: String,
+}
+
 #[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
 struct Description<'a> {
     system: &'a str,
     description: String,
     pool: Option<&'a str>,
     replicas: usize,
+    virtual_nodes: Option<u32>,
     warnings: &'a [String],
     nodes: Vec<NodeDescription<'a>>,
     brokers: Vec<String>,
@@ -69,6 +87,24 @@ impl Topology {
         topology.map(Self).map_err(topology_error)
     }
 
+    /// Takes a ring's nodes with exactly their names, which the parser of node lists might tidy.
+    ///
+    /// # Errors
+    ///
+    /// Fails if `ring` is not the JSON of a ring.
+    #[wasm_bindgen(js_name = ofRing)]
+    pub fn of_ring(ring: JsValue) -> Result<Self, JsValue> {
+        let ring: SavedRing = serde_wasm_bindgen::from_value(ring)?;
+        let nodes = ring.nodes.into_iter().map(|saved| {
+            let mut node = Node::new(saved.name);
+            node.weight = saved.weight;
+            node.zone = Some(saved.zone).filter(|zone| !zone.is_empty());
+            node
+        });
+        let topology = placement::Topology::with_virtual_nodes(ring.virtual_nodes, nodes.collect());
+        topology.map(Self).map_err(|cause| placement_error(&cause))
+    }
+
     /// Returns the system, its settings and its nodes.
     ///
     /// # Errors
@@ -80,6 +116,7 @@ impl Topology {
             description: self.0.description(),
             pool: self.0.pool(),
             replicas: self.0.replicas(),
+            virtual_nodes: self.0.ring().map(Ring::virtual_nodes),
             warnings: self.0.warnings(),
             nodes: self.0.nodes().iter().map(describe_node).collect(),
             brokers: self.0.brokers(),

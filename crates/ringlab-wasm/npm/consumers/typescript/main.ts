@@ -86,6 +86,7 @@ export async function planned(text: string, file: Blob): Promise<string> {
   const topology = Topology.parse(text, { pool: 'cache' });
   const result = await planChange(topology, { file, keyColumn: 2 }, { add: ['a:1', { name: 'b', weight: 2 }], by: 'bytes' });
   for await (const { keyBytes } of keysToMove(topology, result.apply(), ['k'])) keyBytes.at(0);
+  (await planChange(new HashRing(['a']), null, { add: 'b' })).apply().primary('k');
   // @ts-expect-error: `budget` is an option of `balance`.
   await planChange(topology, [], { budget: 0.1 });
   const gossip: 'on' | 'off' | undefined = new Cluster({ settings: { gossip: true } }).snapshot().settings.gossip;

@@ -3,16 +3,15 @@
 import { Job } from '#wasm';
 
 import { attempt, listed, named } from '../errors.mjs';
-import { rawOf } from '../handle.mjs';
 import { bytesOf, isBytes } from '../keys.mjs';
 import { checkArguments, checkOptions } from '../options.mjs';
 import { feed } from './feed.mjs';
 import { Report } from './report.mjs';
-import { CHANGE_OPTIONS, Topology, rawChange } from './topology.mjs';
+import { CHANGE_OPTIONS, Topology, isRing, rawChange, rawTopology, toRing } from './topology.mjs';
 
-/** @import { Key } from '../index.js' */
+/** @import { HashRing, Key } from '../index.js' */
 /** @import { Change, Keys } from '../plan.js' */
-/** @typedef {(topology: Topology, keys: Keys | null, options?: Change) => Promise<Report>} Analysis */
+/** @typedef {(topology: Topology | HashRing, keys: Keys | null, options?: Change) => Promise<Report>} Analysis */
 
 const INPUT_OPTIONS = ['defaultBytes', 'trackedKeys', 'sampleKeys'];
 const OPTIONS = {
@@ -32,7 +31,7 @@ export const failures = (topology, keys, options) => analyze('failures', topolog
 export const compare = (topology, keys, options) => analyze('compare', topology, keys, options);
 
 /**
- * @param {Topology} topology
+ * @param {Topology | HashRing} topology
  * @param {Key | Iterable<Key>} keys
  * @param {import('../plan.js').LocateOptions} [options]
  */
@@ -40,13 +39,13 @@ export function locate(topology, keys, options) {
   const given = named(options);
   checkOptions('locate', given, ['algorithms']);
   const list = typeof keys === 'string' || isBytes(keys) ? [keys] : listed(keys, 'BAD_KEY', 'a list of keys');
-  const [raw, bytes] = [rawOf(topology, Topology), Array.from(list, bytesOf)];
+  const [raw, bytes] = [rawTopology(topology), Array.from(list, bytesOf)];
   return new Report(attempt(() => raw.locate(bytes, given)));
 }
 
 /**
- * @param {Topology} before
- * @param {Topology} after
+ * @param {Topology | HashRing} before
+ * @param {Topology | HashRing} after
  * @param {Keys} keys
  */
 export async function* keysToMove(before, after, keys) {
@@ -56,7 +55,7 @@ export async function* keysToMove(before, after, keys) {
   const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   const drain = () =>
     moves.splice(0).map(([keyBytes, from, to]) => ({ key: decoder.decode(keyBytes), keyBytes, from, to }));
-  const job = attempt(() => Job.migration(rawOf(before, Topology), rawOf(after, Topology), moves));
+  const job = attempt(() => Job.migration(rawTopology(before), rawTopology(after), moves));
   for await (const report of feed(job, keys)) {
     attempt(() => job.check());
     yield* drain();
@@ -68,14 +67,16 @@ export async function* keysToMove(before, after, keys) {
 
 /**
  * @param {keyof typeof OPTIONS} kind
- * @param {Topology} topology
+ * @param {Topology | HashRing} topology
  * @param {Keys | null} keys
  * @param {Change} [options]
  */
 async function analyze(kind, topology, keys, options) {
   const given = { ...named(options) };
   checkOptions(kind, given, OPTIONS[kind]);
-  const raw = rawOf(topology, Topology);
+  // A ring can change before `apply` is called.
+  if (isRing(given.to)) given.to = given.to.clone();
+  const raw = rawTopology(topology);
   const job = attempt(() => Job.analysis(kind, raw, rawChange(raw, given), given));
   let keyFile;
   if (keys === null) job.useHashSpace();
@@ -87,8 +88,9 @@ async function analyze(kind, topology, keys, options) {
 
   const change = weights ? { reweight: Object.fromEntries(weights.map(({ name, after }) => [name, after])) } : given;
   const apply = () => {
-    const before = rawOf(topology, Topology);
-    return new Topology(attempt(() => before.apply(rawChange(before, change), slotMoves)));
+    const before = isRing(topology) ? raw : rawTopology(topology);
+    const after = attempt(() => before.apply(rawChange(before, change), slotMoves));
+    return isRing(topology) ? toRing(after, topology) : new Topology(after);
   };
   return Object.defineProperty(report, 'apply', { value: apply });
 }

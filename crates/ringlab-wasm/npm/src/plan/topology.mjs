@@ -2,12 +2,13 @@
 
 import { Topology as RawTopology } from '#wasm';
 
-import { attempt, listed, named, wrong } from '../errors.mjs';
+import { RingError, attempt, listed, named, wrong } from '../errors.mjs';
 import { Handle, rawOf } from '../handle.mjs';
 import { ready } from '../instance.mjs';
 import { bytesOf, isBytes } from '../keys.mjs';
 import { checkArguments, checkFields, checkOptions } from '../options.mjs';
 
+/** @import { HashRing } from '../index.js' */
 /** @import { Change, NewNode, ParseOptions, TopologyOptions } from '../plan.js' */
 
 export const CHANGE_OPTIONS = ['add', 'remove', 'reweight', 'disable', 'enable', 'partitions', 'to'];
@@ -47,6 +48,44 @@ export class Topology extends Handle {
 }
 
 /**
+ * Recognizes the ring of any entry point, although each has a class of its own.
+ * @param {any} value
+ * @returns {value is HashRing}
+ */
+export const isRing = (value) => value?.[Symbol.toStringTag] === 'HashRing';
+
+/**
+ * Returns the generated object of a topology, or of a ring as it is now.
+ * @param {unknown} given
+ * @returns {RawTopology}
+ */
+export function rawTopology(given) {
+  ready();
+  if (isRing(given)) return attempt(() => RawTopology.ofRing(given.toJSON()));
+  if (given instanceof Topology) return rawOf(given, Topology);
+  throw wrong('BAD_ARGUMENT', 'a HashRing, or a Topology from the same entry point', given);
+}
+
+/**
+ * Builds a ring of the same class as `original` that gives keys the owners that `topology` does.
+ * @param {RawTopology} topology
+ * @param {HashRing} original
+ */
+export function toRing(topology, original) {
+  const { nodes, virtualNodes, description } = topology.describe();
+  if (virtualNodes === null) {
+    throw new RingError(
+      'BAD_OPTION',
+      `option \`to\`: no HashRing places keys like ${description}; use that topology itself`,
+    );
+  }
+  // The keys of a disabled node go where they would without it.
+  const live = nodes.filter(({ isDown }) => !isDown);
+  const Ring = /** @type {typeof HashRing} */ (original.constructor);
+  return new Ring({ nodes: live.map(({ name, weight, zone }) => ({ name, weight, zone: zone ?? '' })), virtualNodes });
+}
+
+/**
  * Converts a change for the one wasm call that consumes it.
  * @param {RawTopology} topology
  * @param {Change} change
@@ -63,7 +102,7 @@ export function rawChange(topology, { add = [], remove = [], reweight, disable =
   if (partitions !== undefined) throw wrong('BAD_OPTION', '`to` to be the only change', 'partitions');
   const edit = Object.entries(edits).find(([, list]) => list.length > 0);
   if (edit) throw wrong('BAD_OPTION', '`to` to be the only change', edit[0]);
-  return rawOf(to, Topology).asTarget();
+  return rawTopology(to).asTarget();
 }
 
 /** @param {TopologyOptions} options */
