@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { onPage } from '../../crates/ringlab-wasm/npm/test/browser.mjs';
 import { check, report } from '../../crates/ringlab-wasm/npm/test/harness.mjs';
 
-check('the Yew example keeps two copies of each key while a node comes and goes', () =>
+check('the Yew example keeps two copies of each key while a node comes and goes, and updates a key', () =>
   onPage(process.argv[2], async (page) => {
     const dogwood = page.getByRole('row', { name: 'dogwood' });
     for (const [button, next] of [
@@ -19,6 +19,8 @@ check('the Yew example keeps two copies of each key while a node comes and goes'
       const copies = await page.locator('meter').evaluateAll((all) => all.reduce((sum, { value }) => sum + value, 0));
       assert.equal(copies, 600);
     }
+    await page.getByRole('button', { name: 'Edit' }).click();
+    await page.getByRole('status').getByText('user:42 is "User 42!"').waitFor();
   }),
 );
 
