@@ -120,7 +120,9 @@ test('writes that reach a joining node move no word while its join waits', LONG,
 test('Compare recommends nothing from twelve keys', LONG, async ({ cluster, page }) => {
   await cluster.role('link', 'Compare').click();
   await expect(page.locator('#view-compare')).toContainText('With so few keys, chance decides');
-  await expect(page.locator('#view-compare')).not.toContainText(/which this system offers|that this system offers|The catch with/);
+  await expect(page.locator('#view-compare')).not.toContainText(
+    /which this system offers|that this system offers|The catch with/,
+  );
 });
 
 test('the legend does not deny the sloppy quorum that serves a word', LONG, async ({ cluster }) => {

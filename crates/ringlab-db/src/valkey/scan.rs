@@ -165,7 +165,7 @@ pub(super) fn scan_command(scan: &Scan, cursor: u64, count: usize) -> Cmd {
 /// Returns the glob pattern for keys that start with `prefix`.
 fn pattern(prefix: &[u8]) -> Vec<u8> {
     let escaped = prefix.iter().flat_map(|&byte| [b'\\', byte]);
-    escaped.chain([b'*']).collect()
+    escaped.chain(*b"*").collect()
 }
 
 impl Cursor {

@@ -336,7 +336,7 @@ impl Checks {
         let is_over = |stage| stage >= at(Step::Retired) || stage == at(Step::Withdrawn);
         let stages = self.remaining(cluster).filter_map(|other| {
             let stage = other.layout()?.stage();
-            Some((other.id(), stage)).filter(|_| !is_over(stage))
+            (!is_over(stage)).then_some((other.id(), stage))
         });
         for (other, stage) in stages.collect::<Vec<_>>() {
             let detail = format!("{node:?} deletes while {other:?} is at {stage:?}");

@@ -109,8 +109,8 @@ impl Client<'_> {
         let mut operation = operation(OperationKind::Get, key.as_bytes());
         let mut action = Action::Read;
         if let Some(read) = self.read.take() {
-            let value = Some(called).filter(|_| self.rng.u8(..8) > 0);
-            let expected = Some(read).filter(|_| self.rng.bool());
+            let value = (self.rng.u8(..8) > 0).then_some(called);
+            let expected = self.rng.bool().then_some(read);
             operation.op = value.map_or(OperationKind::Delete, |_| OperationKind::Put);
             operation.value = value
                 .map(|value| value.to_string().into())

@@ -48,7 +48,7 @@ impl Watermarks {
             read => read?,
         };
         // Appends are not synced, so the last records may be torn. An earlier one only lags.
-        let mut records = bytes.chunks_exact(RECORD_BYTES).enumerate().rev();
+        let mut records = bytes.as_chunks::<RECORD_BYTES>().0.iter().enumerate().rev();
         Ok(records.find_map(|(index, record)| Self::decode(record, (index * RECORD_BYTES) as u64)))
     }
 
