@@ -9,5 +9,6 @@ mod manual;
 mod same_history;
 #[cfg(target_arch = "wasm32")]
 mod simulate;
+#[cfg(target_arch = "wasm32")]
 mod store;
 mod stories;
