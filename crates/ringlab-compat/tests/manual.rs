@@ -83,6 +83,25 @@ async fn durable_store() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
+#[tokio::test]
+#[rustfmt::skip]
+async fn one_interface() -> Result<(), Box<dyn Error>> {
+    use ringlab::kv::{self, Store};
+
+    async fn append(store: &impl Store, key: &str, text: &str) -> kv::Result<()> {
+        let extend =
+            |old: Option<kv::Bytes>| Some([&old.unwrap_or_default(), text.as_bytes()].concat());
+        store.update(key, extend).await?;
+        Ok(())
+    }
+
+    let store = ringlab::Cluster::builder().nodes(["a", "b", "c"]).build()?.into_shared();
+    append(&store, "cart", "tea,").await?;
+    append(&store, "cart", "milk,").await?;
+    assert_eq!(store.get("cart").await?, Some("tea,milk,".into()));
+    Ok(())
+}
+
 #[rustfmt::skip]
 mod cart {
     use std::time::Duration;
