@@ -148,7 +148,7 @@ fn strict_quorums_are_safe() {
 #[test]
 #[ignore = "long campaign"]
 fn strict_quorums_are_safe_with_timeouts() {
-    assert_holds(with_deadlines(), 108_148);
+    assert_holds(with_deadlines(), 122_199);
 }
 
 /// A replica and a fallback can acknowledge a write while the other two replicas serve the next
