@@ -49,7 +49,7 @@ pub(crate) struct Props {
     pub mechanism: Mechanism,
     pub state: Throttled,
     pub selected: Option<NodeId>,
-    /// Called with the time of a Merkle repair, once the picture has reached its end.
+    /// Called when the animation of a Merkle repair ends, with that repair's simulated time.
     #[prop_or_default]
     pub on_repaired: Callback<Instant>,
 }

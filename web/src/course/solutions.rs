@@ -38,7 +38,7 @@ pub(super) struct Solution {
     pub fragment: String,
 }
 
-/// The solutions under every name, oldest first.
+/// The solutions saved in this browser, whichever student's name they carry, oldest first.
 #[derive(Clone, Default, PartialEq)]
 pub(super) struct Solutions(Vec<Solution>);
 

@@ -8,8 +8,9 @@ use js_sys::JsString;
 use crate::curriculum::address::Chapter;
 use crate::wire::marking::Mark;
 
-/// Words in the title of a column that names the students, and of one that names their work instead.
+/// Words in a column's title which suggest that the column identifies students.
 const TITLES: [&str; 5] = ["student", "id", "number", "email", "mail"];
+/// Words which suggest that it identifies their work instead, as in "Submission ID".
 const OTHER_TITLES: [&str; 5] = ["assignment", "challenge", "file", "response", "submission"];
 
 type Words = BTreeSet<String>;

@@ -20,7 +20,7 @@ pub(super) struct Total {
     pub foreign: usize,
 }
 
-/// Whom a row is counted for.
+/// The student whose total includes a row of the teacher's sheet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Owner {
     /// An index into [`Totals::students`].

@@ -12,7 +12,7 @@ use crate::wire::plan::Problem;
 pub(super) struct Props {
     /// The id of the element with the results.
     pub results_id: AttrValue,
-    /// The number of nodes that the user has added. The answer to each scrolls into view.
+    /// How many nodes the user has added. Each increase scrolls the plan's result into view.
     pub additions: u32,
 }
 

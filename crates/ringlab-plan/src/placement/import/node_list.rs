@@ -223,7 +223,8 @@ impl Header {
         candidates.min_by_key(|(_, header)| known(header) == 1)
     }
 
-    /// Refuses columns such as `hostname` and `ip` without a `name`, because a node's name decides its keys.
+    /// Refuses a list in which several columns could be the node's name, such as `hostname` and `ip`,
+    /// and none is titled `name`. The name is hashed, so a wrong guess would give keys other owners.
     fn check_name(&self, line: Word<'_>) -> Result<(), ImportError> {
         let giving = |attribute| {
             let columns = self.columns.iter().zip(placed_cells(line, self.delimiter));

@@ -16,9 +16,11 @@ use super::packet::Packet;
 pub enum Detail {
     /// Only the nodes' events.
     Events,
-    /// Also the appends, and each packet with its arrival time, for metrics and visualization.
+    /// The events, the writes to storage, and each packet with its arrival time. Metrics and
+    /// visualization use this.
     Packets,
-    /// Also the appends, and what each node and client sent, received and stored, for invariant checkers.
+    /// The events, the writes to storage, and what each node and client sent, received and stored.
+    /// Invariant checkers use this.
     Protocol,
 }
 
