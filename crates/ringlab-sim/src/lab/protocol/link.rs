@@ -23,6 +23,7 @@ use serde::{Deserialize, Serialize};
 use super::action::check_range;
 use super::{ACTIONS_MAX, Action, LabError, Operation, OperationKind, TimedAction, Workload};
 use crate::dataset::packed::unpack;
+#[cfg(feature = "internal")]
 use crate::dataset::reader::Options;
 use crate::engine::protocol::{ClusterSpec, Command, CommandError, KeySource, Setting, SpecError};
 use crate::spec::{FRAGMENT_BYTES_MAX, FragmentError};
@@ -103,6 +104,7 @@ pub struct Fingerprint {
 
 impl KeyIdentity {
     /// Creates the identity of keys that were read with `options`.
+    #[cfg(feature = "internal")]
     #[must_use]
     pub fn new(keyspace: &Keyspace, options: &Options) -> Self {
         let chosen = Some(options).filter(|options| **options != Options::default());
@@ -114,6 +116,7 @@ impl KeyIdentity {
     }
 
     /// Returns the options that the keys were read with, unless all were left unset.
+    #[cfg(feature = "internal")]
     #[must_use]
     pub fn options(&self) -> Option<Options> {
         serde_json::from_str(&self.reading).ok()
