@@ -52,7 +52,10 @@ pub(crate) fn tidy(checkout: &Checkout) -> Result<Tally, Failure> {
 
 pub(crate) fn lint(checkout: &Checkout) -> Result<Tally, Failure> {
     let args = ["--workspace", "--all-targets"];
-    Ok(clippy(checkout, &args))
+    let mut tally = clippy(checkout, &args);
+    // The workspace turns on the simulator's feature `internal`, which a user's build lacks.
+    tally += clippy(checkout, &["-pringlab-sim"]);
+    Ok(tally)
 }
 
 pub(crate) fn lint_js(checkout: &Checkout) -> Result<Tally, Failure> {
@@ -93,8 +96,6 @@ pub(crate) fn package(checkout: &Checkout) -> Result<Tally, Failure> {
     tally += check(checkout.cargo().args(args));
     // No other build has the store without serde.
     tally += clippy(checkout, &["-pringlab"]);
-    // Nor has any the simulator as a user gets it.
-    tally += clippy(checkout, &["-pringlab-sim"]);
     // Nor has any the database without its features.
     tally += clippy(checkout, &["-pringlab-db"]);
     Ok(tally)
