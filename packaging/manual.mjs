@@ -12,8 +12,8 @@ import { root } from '../crates/ringlab-wasm/npm/paths.mjs';
 const NPM = 'crates/ringlab-wasm/npm';
 /** The row of the README's index that links to pages which are not shipped. */
 const CONTRIBUTOR_ROW = /^\| Contributors \|.*\n/m;
-/** A link to Rust source, which is not shipped either, except for the examples. */
-const SOURCE_LINK = /\[([^\]]+)\]\(crates\/[\w/-]+\.rs\)/g;
+/** A link into a crate's source, which is not shipped either. */
+const SOURCE_LINK = /\[([^\]]+)\]\((?:\.\.\/)*crates\/[\w-]+\/src\/[^)]+\)/g;
 /** What running an example leaves in its folder. */
 const GENERATED = ['node_modules', 'dist', 'build', 'package-lock.json', 'ringlab-data'];
 /** The path in a relative link, without its fragment. */

@@ -38,7 +38,7 @@ export function archive(release) {
   });
 
   check('archive: the manual links only to files in the archive', () => {
-    for (const file of ['CHANGELOG.md', 'docs/examples', 'docs/operations.md']) {
+    for (const file of ['CHANGELOG.md', 'docs/examples', 'docs/operations/deploying.md']) {
       assert.ok(existsSync(join(folder, file)), file);
     }
     assert.deepEqual(brokenLinks(folder), []);

@@ -24,8 +24,13 @@ const SERVERS = new Map([
   ['cargo xtask serve', DASHBOARD],
   ['trunk serve', DASHBOARD],
 ]);
-/** The commands whose results `userWithBuilds` provides, and the one that CI runs for every change. */
-const LEFT_OUT = ['cargo xtask pack --dev', 'cargo install --locked --path crates/ringlab-cli', 'cargo xtask test'];
+/** The commands whose results `userWithBuilds` provides, and those that CI runs for every change. */
+const LEFT_OUT = [
+  'cargo xtask pack --dev',
+  'cargo install --locked --path crates/ringlab-cli',
+  'cargo xtask bindings',
+  'cargo xtask test',
+];
 const COMPILING_TIMEOUT_MS = 3_600_000;
 
 /** Returns the sections of a page that have code. Each line of a shell block is a step, and so is each other block. */
@@ -56,7 +61,7 @@ function sectionsOf(page) {
 
 /** Registers the sections that need no clone. The npm package's tests run the rest of its own README. */
 export async function readme(release) {
-  const pages = testProfile ? [] : ['crates/ringlab-wasm/npm/README.md', 'docs/javascript.md'];
+  const pages = testProfile ? [] : ['crates/ringlab-wasm/npm/README.md', 'docs/reference/javascript.md'];
   const install = pages.map((page) => sectionsOf(page)[0]);
   for (const section of [...sectionsOf('README.md'), ...install]) {
     if (!section.needsRust) await checkSection(section, () => userWithBuilds(release, section));

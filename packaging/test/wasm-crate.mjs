@@ -16,7 +16,7 @@ const PASSED = /test result: ok\. 1 passed/;
 
 export function wasmCrate() {
   check(
-    'docs/rust.md: a crate with a git dependency tests a cluster as wasm32, and a cart on both targets',
+    'docs/start/rust.md: a crate with a git dependency tests a cluster as wasm32, and a cart on both targets',
     async () => {
       const repository = temporaryFolder();
       await commitCopy(repository);
@@ -79,7 +79,7 @@ function findLostUpdate(user, commands) {
 
 /** Gives the code blocks of one language in a section of the manual. */
 function blocks(heading, language) {
-  const [, rest] = readFileSync(join(root, 'docs/rust.md'), 'utf8').split(`## ${heading}\n`);
+  const [, rest] = readFileSync(join(root, 'docs/start/rust.md'), 'utf8').split(`## ${heading}\n`);
   const [section] = rest.split('\n## ');
   return section
     .split(`\`\`\`${language}\n`)

@@ -3,7 +3,7 @@
 //! SUPSI-DTI-ISIN/java-consistent-hashing-algorithms.
 //!
 //! Measures memory, balance before and after resizing, monotonicity, and lookup, build and resize
-//! times. Writes the results to `docs/choosing.md`, with plots and a CSV file.
+//! times. Writes the results to `docs/guides/choosing.md`, with plots and a CSV file.
 
 mod contender;
 mod exact;

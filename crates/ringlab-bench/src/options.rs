@@ -13,7 +13,7 @@ With no name, runs ring.
   --nodes A,B,C   node counts to measure (default 10,100,1000)
   --only A,B      measure only competitors whose name contains A or B (default all)
   --json FOLDER   where to write JSON results (default target/bench)
-  --docs FOLDER   where comparison writes its page and plots (default docs);
+  --docs FOLDER   where comparison writes its page and plots (default docs/guides);
                   comparison ignores the other options
   -h, --help      print this help";
 
@@ -22,7 +22,7 @@ With no name, runs ring.
 pub(crate) enum Benchmark {
     /// The ring against other crates.
     Ring,
-    /// Compares the placement algorithms, and writes the results to `docs/choosing.md`.
+    /// Compares the placement algorithms, and writes the results to `docs/guides/choosing.md`.
     Comparison,
 }
 
@@ -46,7 +46,7 @@ impl Options {
             nodes: vec![10, 100, 1_000],
             only: Vec::new(),
             json: "target/bench".into(),
-            docs: "docs".into(),
+            docs: "docs/guides".into(),
         };
         while let Some(argument) = parser.next()? {
             match argument {

@@ -4,7 +4,7 @@
 #![cfg(test)]
 
 use std::error::Error;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 /// The files that hold a copy of each example.
@@ -13,13 +13,21 @@ const COPIES: [&str; 2] = [
     include_str!("../../ringlab-wasm/tests/bindings/manual.rs"),
 ];
 
+/// Returns the files in `folder` and in its subfolders.
+fn files_in(folder: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(folder).unwrap();
+    let paths = entries.map(|entry| entry.unwrap().path());
+    let (folders, mut files): (Vec<_>, Vec<_>) = paths.partition(|path| path.is_dir());
+    files.extend(folders.iter().flat_map(|folder| files_in(folder)));
+    files
+}
+
 #[test]
 fn every_example_has_a_test() {
     let words = |code: &str| Vec::from_iter(code.split_whitespace()).join(" ");
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let files = fs::read_dir(root.join("docs")).unwrap();
-    let pages = files
-        .map(|file| file.unwrap().path())
+    let pages = files_in(&root.join("docs"))
+        .into_iter()
         .filter(|path| path.extension() == Some("md".as_ref()))
         .chain([root.join("README.md")]);
     for page in pages {

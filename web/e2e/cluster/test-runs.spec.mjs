@@ -40,7 +40,7 @@ test("the tutorial's failing test gets the explanation that the tutorial quotes"
     encoding: 'utf8',
   });
   await cluster.open(/#v\d+\.[\w-]+/.exec(stdout)[0]);
-  const quoted = readFileSync(`${root}/docs/tutorial.md`, 'utf8').match(/(?<=^> \d\. ).*/gm);
+  const quoted = readFileSync(`${root}/docs/start/tutorial.md`, 'utf8').match(/(?<=^> \d\. ).*/gm);
   await expect(cluster.role('region', 'Probable lost update').getByRole('listitem')).toHaveText(
     quoted.map((line) => line.replace(/`(.*?)`/g, '‘$1’')),
   );

@@ -1,4 +1,4 @@
-//! Renders the Results section of `docs/choosing.md`, and a CSV file with all measurements.
+//! Renders the Results section of `docs/guides/choosing.md`, and a CSV file with all measurements.
 
 use std::fmt::Write as _;
 

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::docs::{OPERATIONS, block};
+use crate::docs::{BACKUPS, block};
 use crate::support::{Server, wait_until};
 
 const MARK: [&str; 2] = ["restored", "--data=ringlab-data"];
@@ -35,11 +35,11 @@ fn a_cluster_that_is_restored_whole_continues_from_the_snapshot() {
         let mut server = Server::start(&[nodes]);
         let mut expected = server.fill(0..20, "old");
         server.stop();
-        server.shell(block(OPERATIONS, "tar -cf"));
+        server.shell(block(BACKUPS, "tar -cf"));
         server.restart();
         server.fill(10..30, "new");
         server.stop();
-        server.shell(block(OPERATIONS, "tar -xpf"));
+        server.shell(block(BACKUPS, "tar -xpf"));
         server.restart();
         wait_until("the log says so", || {
             server.log().contains("every node was restored")
@@ -108,7 +108,7 @@ fn a_snapshot_that_is_unpacked_over_later_files_is_refused() {
     ] {
         let mut server = Server::start(&["--nodes=1", "--set=log-segment-bytes=16384"]);
         let expected = server.fill(0..20, "old");
-        server.shell_while_paused(block(OPERATIONS, "tar -cf"));
+        server.shell_while_paused(block(BACKUPS, "tar -cf"));
         for step in steps.split(' ') {
             match step {
                 "write" => drop(server.fill(10..30, &"mistake".repeat(60))),
@@ -121,7 +121,7 @@ fn a_snapshot_that_is_unpacked_over_later_files_is_refused() {
         server.stop();
         server.shell("tar -xf snapshot.tar -C ringlab-data");
         assert_refuses(&server, culprit);
-        server.shell(block(OPERATIONS, "tar -xpf"));
+        server.shell(block(BACKUPS, "tar -xpf"));
         server.restart();
         assert_eq!(server.contents(), expected, "{steps}");
     }

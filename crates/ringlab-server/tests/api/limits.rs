@@ -32,7 +32,7 @@ fn limits_of(server: &TestServer) -> BTreeSet<String> {
 
 #[test]
 fn the_documented_limits_are_those_that_count_their_refusals() {
-    let manual = include_str!("../../../../docs/server.md");
+    let manual = include_str!("../../../../docs/reference/server.md");
     let section = manual
         .split("\n## ")
         .find(|text| text.starts_with("Shared limits"));

@@ -166,7 +166,7 @@ check("the README's plain page keeps its data over a reload", () => {
 check("the examples of the repository's README, and those that call `init`, run in a page", async () => {
   const examplesIn = (page) =>
     Array.from(readFileSync(join(root, page), 'utf8').matchAll(/^```js\n(.*?)^```/gms), ([, code]) => code);
-  const others = ['docs/ring.md', 'docs/javascript.md'].flatMap(examplesIn);
+  const others = ['docs/guides/ring.md', 'docs/reference/javascript.md'].flatMap(examplesIn);
   const examples = [...examplesIn('README.md'), ...others.filter((code) => code.includes('await init()'))];
   assert.ok(examples.length >= 4);
   const dist = './node_modules/ringlab/dist';

@@ -13,7 +13,7 @@ export function contents(project) {
   const folder = join(project, 'node_modules/ringlab');
 
   check('the README and the manual link only to files in the package', () => {
-    assert.ok(existsSync(join(folder, 'docs/client.md')));
+    assert.ok(existsSync(join(folder, 'docs/reference/client.md')));
     assert.deepEqual(brokenLinks(folder), []);
   });
 

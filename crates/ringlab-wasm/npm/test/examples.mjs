@@ -80,7 +80,7 @@ export async function examples(folder) {
 
 // Each block of JavaScript in the README and the reference is a program of its own.
 function snippets(folder) {
-  const text = ['README.md', '../../../docs/javascript.md', '../../../docs/ring.md'].map((page) => readFileSync(join(home, page), 'utf8')).join('');
+  const text = ['README.md', '../../../docs/reference/javascript.md', '../../../docs/guides/ring.md'].map((page) => readFileSync(join(home, page), 'utf8')).join('');
   // Those that need a server run in client/run.mjs.
   const blocks = [...text.matchAll(/^```js\n(.*?)^```/gms)].filter(([, code]) => !code.includes('http://127.0.0.1:3000'));
   assert.ok(blocks.length > 0, 'the README has no snippet');

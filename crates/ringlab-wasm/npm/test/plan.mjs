@@ -238,7 +238,7 @@ function badInput({ Topology, failures, plan, readKeyFile }) {
 }
 
 function documentedColumns({ Topology, locate, plan, balance, failures, compare }) {
-  check('docs/reports.md defines the columns of the reports on the example topologies', async () => {
+  check('docs/guides/planning.md defines the columns of the reports on the example topologies', async () => {
     const read = (file) => readFileSync(new URL(`../../../../docs/${file}`, import.meta.url), 'utf8');
     const reports = [
       await balance(Topology.parse(POOL), ROWS, { budget: 1 }),
@@ -255,7 +255,7 @@ function documentedColumns({ Topology, locate, plan, balance, failures, compare 
       .flatMap((header) => header.split('|'))
       .map((name) => name.trim().replace(/ (before|after)$/, ''));
     assert.ok(columns.includes('Main heir'));
-    const page = read('reports.md');
+    const page = read('guides/planning.md');
     assert.deepEqual(
       columns.filter((name) => !page.includes(`\`${name}\``)),
       [],

@@ -1,4 +1,4 @@
-// Runs the React recipe of docs/recipes.md: its types, its hook, its unit test, and a page that is rendered in Node and hydrated under StrictMode.
+// Runs the React recipe of docs/guides/recipes.md: its types, its hook, its unit test, and a page that is rendered in Node and hydrated under StrictMode.
 
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ export function react(folder) {
   mkdirSync(join(folder, 'node_modules/@types'));
   for (const name of ['react', 'react-dom', '@types/react', '@types/react-dom', 'vitest', 'jsdom'])
     symlinkSync(join(home, 'node_modules', name), join(folder, 'node_modules', name), 'junction');
-  const page = readFileSync(join(root, 'docs/recipes.md'), 'utf8');
+  const page = readFileSync(join(root, 'docs/guides/recipes.md'), 'utf8');
   const files = Array.from(page.matchAll(/^```tsx?\n(\/\/ (\S+).*?)^```/gms), ([, code, name]) => {
     writeFileSync(join(folder, name), code);
     return name;

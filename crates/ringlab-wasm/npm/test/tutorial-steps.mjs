@@ -1,8 +1,8 @@
-// Reads the files and commands of docs/tutorial.md, for the tests that follow it.
+// Reads the files and commands of docs/start/tutorial.md, for the tests that follow it.
 
 import { readFileSync } from 'node:fs';
 
-const TUTORIAL = new URL('../../../../docs/tutorial.md', import.meta.url);
+const TUTORIAL = new URL('../../../../docs/start/tutorial.md', import.meta.url);
 
 /**
  * Gives each command, with the files as they are by then and the lines that it is shown to print.

@@ -1,4 +1,4 @@
-// Follows docs/tutorial.md: saves each block of JavaScript under the name in its first line, and runs each command.
+// Follows docs/start/tutorial.md: saves each block of JavaScript under the name in its first line, and runs each command.
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -1,4 +1,4 @@
-//! The WebAssembly test that `docs/rust.md` shows.
+//! The WebAssembly test that `docs/start/rust.md` shows.
 
 use ringlab_core as ringlab;
 

@@ -9,7 +9,7 @@ use ringlab_testkit::{Cluster, Haproxy, Node};
 use crate::docs::{OPERATIONS, block};
 use crate::support::{Server, wait_until};
 
-const VALKEY_PAGE: &str = include_str!("../../../../../docs/valkey.md");
+const VALKEY_PAGE: &str = include_str!("../../../../../docs/operations/valkey.md");
 /// The pause between the steps of a failover, in which HAProxy and the gateway notice the last step.
 const STEP_TIME: Duration = Duration::from_secs(3);
 /// Longer than a write waits for a replica that has gone, with the default settings.
@@ -27,7 +27,7 @@ pub(super) enum Layout {
     Proxy,
     /// The same with two replicas, and Sentinel in place of the operator.
     Sentinel,
-    /// Sentinel with the HAProxy configuration in `docs/valkey.md`.
+    /// Sentinel with the HAProxy configuration in `docs/operations/valkey.md`.
     DocumentedSentinel,
     /// Sentinel with a gateway beside each of the three servers, behind an HTTP load balancer.
     SentinelSidecars,
@@ -225,7 +225,7 @@ fn valkey_proxy(layout: Layout) -> Option<String> {
     }
 }
 
-/// Starts HAProxy in front of `gateways`, with the configuration in `docs/operations.md`.
+/// Starts HAProxy in front of `gateways`, with the configuration in `docs/operations/deploying.md`.
 fn start_balancer(gateways: &[Server]) -> Haproxy {
     let ports = Vec::from_iter(gateways.iter().map(port_of));
     Haproxy::start(block(OPERATIONS, "option httpchk"), &ports)

@@ -1,10 +1,14 @@
-//! Keeps the table in `docs/settings.md` equal to the core's. `RINGLAB_REWRITE=1` rewrites it.
+//! Keeps the table in `docs/reference/settings.md` equal to the core's.
+//! `RINGLAB_REWRITE=1` rewrites it.
 
 use std::{env, fs};
 
 use super::*;
 
-const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/settings.md");
+const PAGE: &str = concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/../../docs/reference/settings.md"
+);
 const HEADER: &str =
     "| Name | Default | Allowed | Meaning | Source of the default |\n|---|---|---|---|---|\n";
 

@@ -8,7 +8,7 @@ use ringlab_testkit::{Node, PASSWORD, program};
 
 use super::{gateway, primary_and_replica, put_if, with_replica};
 
-const PAGE: &str = include_str!("../../../../../docs/valkey.md");
+const PAGE: &str = include_str!("../../../../../docs/operations/valkey.md");
 const ABSENT: &str = "if-none-match: *";
 
 fn documented_command() -> &'static str {

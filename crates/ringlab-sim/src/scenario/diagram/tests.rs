@@ -1,4 +1,4 @@
-//! Checks that the diagrams in docs/store.md match simulated runs.
+//! Checks that the diagrams in docs/design/store.md match simulated runs.
 //!
 //! Regenerate them with `RINGLAB_REWRITE=1 cargo test -p ringlab-sim diagram`.
 
@@ -13,7 +13,7 @@ use self::recordings::RECORDINGS;
 
 /// If this environment variable is set, the test updates the document instead of comparing it.
 const REWRITE_VARIABLE: &str = "RINGLAB_REWRITE";
-const DOCUMENT: &str = include_str!("../../../../../docs/store.md");
+const DOCUMENT: &str = include_str!("../../../../../docs/design/store.md");
 
 /// Returns the markers that enclose the named diagram.
 fn markers(name: &str) -> (String, &'static str) {
@@ -26,7 +26,7 @@ fn rewritten(document: &str) -> String {
     for (name, record) in RECORDINGS {
         let (before, after) = markers(name);
         let Some(begin) = text.find(&before).map(|at| at + before.len()) else {
-            panic!("docs/store.md has no marker for the trace {name:?}");
+            panic!("docs/design/store.md has no marker for the trace {name:?}");
         };
         let length = text[begin..].find(after);
         let end = begin + length.unwrap_or_else(|| panic!("the trace {name:?} has no end"));
@@ -39,7 +39,7 @@ fn rewritten(document: &str) -> String {
 fn documented_diagrams_are_current() {
     let expected = rewritten(DOCUMENT);
     if std::env::var_os(REWRITE_VARIABLE).is_some() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/store.md");
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/design/store.md");
         std::fs::write(path, expected).unwrap();
         return;
     }
@@ -49,7 +49,7 @@ fn documented_diagrams_are_current() {
         .find(|(old, new)| old != new);
     assert!(
         expected == DOCUMENT,
-        "docs/store.md differs, first in {first_difference:#?}\n\
+        "docs/design/store.md differs, first in {first_difference:#?}\n\
          rewrite: {REWRITE_VARIABLE}=1 cargo test -p ringlab-sim diagram"
     );
     let traces = DOCUMENT.matches("<!-- trace: ").count();

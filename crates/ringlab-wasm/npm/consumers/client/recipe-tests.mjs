@@ -1,4 +1,4 @@
-// The promises and advice of docs/recipes.md. Each test takes something like a `Simulation`, and the recipe's module.
+// The promises and advice of docs/guides/recipes.md. Each test takes something like a `Simulation`, and the recipe's module.
 
 import { equal, fails, ok } from './assert.mjs';
 

@@ -1,4 +1,4 @@
-// Runs the modules of docs/recipes.md under every simulated fault and on Valkey Cluster.
+// Runs the modules of docs/guides/recipes.md under every simulated fault and on Valkey Cluster.
 
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';

@@ -63,14 +63,19 @@ if (nightly) runtimes(checkWithServers, folder);
 if (nightly) isolation(checkWithServers, entries, folder);
 adapters(checkWithServers, entries, folder);
 nestjs(checkWithServers, folder);
-await recipes(checkWithServers, { ...entries, ...require('ringlab/testing') }, examplesIn('docs/recipes.md'), folder);
+await recipes(
+  checkWithServers,
+  { ...entries, ...require('ringlab/testing') },
+  examplesIn('docs/guides/recipes.md'),
+  folder,
+);
 inMemory(checkWithServers, { ...entries, ...require('ringlab/store') }, folder);
 
 const SERVER = 'http://127.0.0.1:3000';
 const READMES = ['README.md', 'crates/ringlab-wasm/npm/README.md'];
 
 checkWithServers("the types of the client, the adapters and the READMEs' examples", () => {
-  const examples = [...READMES, 'docs/javascript.md'].flatMap(examplesIn).map((code, index) => {
+  const examples = [...READMES, 'docs/reference/javascript.md'].flatMap(examplesIn).map((code, index) => {
     writeFileSync(join(folder, `example-${index}.mts`), code);
     return `example-${index}.mts`;
   });
@@ -93,7 +98,7 @@ checkWithServers("the types of the client, the adapters and the READMEs' example
 });
 
 // The other examples of the package's README need no store, and run in ../examples.mjs.
-for (const page of [...READMES, 'docs/client.md']) {
+for (const page of [...READMES, 'docs/reference/client.md']) {
   checkWithServers(`the examples in ${page}`, async (servers) => {
     const examples = examplesIn(page).filter((code) => code.includes(SERVER) || code.includes("'ringlab/store'"));
     assert.ok(examples.length > 0);

@@ -1,5 +1,5 @@
-//! The runs behind the diagrams in docs/store.md. Each shows one mechanism on a small cluster with
-//! a fixed seed.
+//! The runs behind the diagrams in docs/design/store.md. Each shows one mechanism on a small
+//! cluster with a fixed seed.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
