@@ -38,10 +38,11 @@ pub use self::requests::Route;
 pub use self::shared::SharedCluster;
 use crate::ring::NodeId;
 use crate::ring::hash_ring::HashRing;
+use crate::store::Sequencer;
 use crate::store::model::settings::Settings;
+use crate::store::node::MemoryNode;
 use crate::store::protocol::layout::Placement;
-use crate::store::storage::disk::MemoryDisk;
-use crate::store::{Node, Sequencer};
+use crate::store::storage::disk::NoDisk;
 
 /// A replicated key-value store whose nodes all run in memory, on the caller's thread.
 ///
@@ -84,9 +85,9 @@ use crate::store::{Node, Sequencer};
 /// partitions and random faults, see the crate `ringlab-sim`.
 #[derive(Clone)]
 pub struct Cluster {
-    driver: Driver<MemoryDisk>,
+    driver: Driver<NoDisk>,
     /// The members that have crashed, as they were at that moment.
-    crashed: BTreeMap<NodeId, Node>,
+    crashed: BTreeMap<NodeId, MemoryNode>,
     /// The members by name. Its ring equals that of `placement`.
     ring: HashRing,
     /// The members before the latest change.

@@ -8,9 +8,9 @@ use std::ops::ControlFlow;
 use super::Cluster;
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
-use crate::store::Node;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
+use crate::store::node::MemoryNode;
 use crate::store::storage::StorageEngine;
 
 impl Cluster {
@@ -63,7 +63,7 @@ impl Cluster {
             });
             visited.expect("a disk in memory cannot fail");
         }
-        let is_delivered = |holder: &Node| {
+        let is_delivered = |holder: &MemoryNode| {
             holder.hinted_keys().all(|(key, intended)| {
                 let stored = nodes.get(&intended).and_then(|node| node.cell(key));
                 let mut record = stored.unwrap_or_default();

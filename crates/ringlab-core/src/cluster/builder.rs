@@ -8,15 +8,13 @@ use super::clock::{CLOCK_MAX, START};
 use super::driver::Driver;
 use super::membership::check_size;
 use super::{Cluster, Route};
-use crate::kv::{Code, Result};
+use crate::kv::Result;
 use crate::ring::NodeId;
 use crate::ring::hash_ring::{HashRing, HashRingBuilder, Node};
 use crate::store::api::{ApiError, ApiResult, Remedy};
 use crate::store::model::settings::{Setting, SettingError, Settings};
-use crate::store::node::{NodeResources, StartOptions};
+use crate::store::node::{MemoryNode, StartOptions};
 use crate::store::protocol::layout::Layout;
-use crate::store::storage::disk::MemoryDisk;
-use crate::store::{self};
 
 /// Configures and builds a [`Cluster`].
 ///
@@ -120,13 +118,13 @@ impl ClusterBuilder {
         let settings = configure(&self.settings).map_err(explain)?;
         let ring = self.ring.build().map_err(ApiError::from)?;
         check_size(&ring)?;
-        Ok(Cluster::start(ring, settings, start)?)
+        Ok(Cluster::start(ring, settings, start))
     }
 }
 
 impl Cluster {
-    /// Starts the nodes of `ring` with empty disks, at the time `start` since 1970.
-    pub(super) fn start(ring: HashRing, settings: Settings, start: Duration) -> ApiResult<Self> {
+    /// Starts the nodes of `ring` without records, at the time `start` since 1970.
+    pub(super) fn start(ring: HashRing, settings: Settings, start: Duration) -> Self {
         let sizes = settings.quorum_config();
         let layout = Layout::settled(1, Arc::new(ring.ring().clone()), sizes);
         let mut cluster = Self {
@@ -148,38 +146,16 @@ impl Cluster {
         };
         cluster.driver.skip(start);
         cluster.driver.set_wall_clock(start);
-        let found = |id| cluster.found(id, layout.clone());
+        let found = |id| MemoryNode::founder(&cluster.start_options(id), settings, &layout);
         let ids = layout.reads().nodes().map(|node| node.id);
-        let nodes: Vec<_> = ids.map(found).collect::<ApiResult<_>>()?;
+        let nodes: Vec<_> = ids.map(found).collect();
         cluster.driver.start(nodes);
         cluster.driver.run_for(Duration::ZERO);
         cluster.set_replicas_agree(true);
-        Ok(cluster)
+        cluster
     }
 
-    /// Opens a node's disk, which is empty if the node is about to join.
-    pub(super) fn recover(&mut self, id: NodeId, disk: MemoryDisk) -> ApiResult<store::Node> {
-        let options = self.start_options(id);
-        let mut node = store::Node::recover(&options, Settings::DEFAULT, NodeResources::new(disk))
-            .map_err(|error| Code::Internal.error(error))?;
-        node.set_in_memory();
-        Ok(node)
-    }
-
-    /// Creates a founder's disk, and opens it as any later start does.
-    fn found(&mut self, id: NodeId, layout: Layout) -> ApiResult<store::Node> {
-        let options = self.start_options(id);
-        let node = store::Node::create(
-            &options,
-            self.settings,
-            layout,
-            NodeResources::new(MemoryDisk::default()),
-        )
-        .map_err(|error| Code::Internal.error(error))?;
-        self.recover(id, node.storage().engine().disk().clone())
-    }
-
-    fn start_options(&mut self, id: NodeId) -> StartOptions {
+    pub(super) fn start_options(&mut self, id: NodeId) -> StartOptions {
         let mut options = self.driver.start_options(id);
         options.peers = self.placement.ring.nodes().map(|node| node.id).collect();
         options.entropy ^= self.lineage.id();

@@ -12,9 +12,9 @@ use std::time::Duration;
 use super::Cluster;
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
-use crate::store::Node;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
+use crate::store::node::MemoryNode;
 use crate::store::storage::StorageEngine;
 
 /// How much is scanned at once, on all nodes together.
@@ -113,7 +113,7 @@ impl Cluster {
         crate::sorted::sort(&mut live);
         let holders = Vec::from_iter(self.all_nodes().filter(|node| node.hints() > 0));
         let is_needed = |(key, _): &(Key, Siblings)| {
-            let has_hint = |node: &&Node| {
+            let has_hint = |node: &&MemoryNode| {
                 let mut hinted = node.hinted_versions(key);
                 hinted.expire(unix_millis);
                 hinted.values().next().is_some()

@@ -7,9 +7,9 @@ use crate::kv::{Bytes, Code, Result};
 use crate::ring::NodeId;
 use crate::ring::hash::token;
 use crate::ring::hash_ring::HashRing;
-use crate::store::Node;
 use crate::store::api::ApiResult;
 use crate::store::model::pair::Key;
+use crate::store::node::MemoryNode;
 use crate::store::storage::RangeSet;
 
 /// # Placement
@@ -100,11 +100,11 @@ impl Cluster {
     }
 
     /// Returns the running nodes, and then those that have crashed.
-    pub(super) fn all_nodes(&self) -> impl Iterator<Item = &Node> {
+    pub(super) fn all_nodes(&self) -> impl Iterator<Item = &MemoryNode> {
         self.driver.nodes().values().chain(self.crashed.values())
     }
 
-    fn node(&self, id: NodeId) -> Option<&Node> {
+    fn node(&self, id: NodeId) -> Option<&MemoryNode> {
         self.driver.nodes().get(&id).or(self.crashed.get(&id))
     }
 }

@@ -11,9 +11,8 @@ use crate::sorted::collect_tree;
 use crate::store::AdminCommand;
 use crate::store::api::{ApiError, ApiResult, Remedy};
 use crate::store::model::health::Health;
-use crate::store::node::held_ranges;
+use crate::store::node::{MemoryNode, held_ranges};
 use crate::store::protocol::layout::{Change, Layout, MembershipChange, Placement};
-use crate::store::storage::disk::MemoryDisk;
 use crate::store::supervision::{ClusterState, NodeReport};
 
 /// Maximum number of nodes, as in the server.
@@ -135,12 +134,8 @@ impl Cluster {
         let mut nodes = Vec::new();
         for name in names {
             let id = self.id(name)?;
-            if let Some(crashed) = self.crashed.get(&id) {
-                let mut node = self.recover(id, crashed.storage().engine().disk().clone())?;
-                if let Some(mut crashed) = self.crashed.remove(&id) {
-                    node.take_records_of(&mut crashed);
-                }
-                nodes.push(node);
+            if let Some(crashed) = self.crashed.remove(&id) {
+                nodes.push(crashed.restart(&self.start_options(id)));
             }
         }
         self.driver.start(nodes);
@@ -160,7 +155,7 @@ impl Cluster {
         let leader = state.decider(&request.lost)?;
         let change = Change::plan(version, leader, before.clone(), &request)?;
         for joiner in &request.add {
-            let node = self.recover(joiner.id, MemoryDisk::default())?;
+            let node = MemoryNode::joiner(&self.start_options(joiner.id));
             self.driver.start([node]);
         }
         let command = AdminCommand::Change(request.into());

@@ -50,6 +50,7 @@ use self::admin::PendingCommand;
 use self::clock::Reading;
 use self::downtime::Downtime;
 pub(crate) use self::identity::Identity;
+pub(crate) use self::in_memory::MemoryNode;
 pub use self::options::{StartError, StartOptions};
 use self::repair::Repair;
 pub(crate) use self::repair::RepairStatus;
@@ -256,7 +257,11 @@ impl<D: Disk> Node<D> {
 
     /// Handles the loopback messages, acknowledgements and storage errors that an input caused.
     fn finish_input(&mut self, out: &mut Outbox<'_>) {
-        if self.replica.read_failure().is_some() {
+        debug_assert!(
+            !self.replica.is_in_memory() || !self.replica.damage().needs_resync(),
+            "a node in memory loses no records, and so never resyncs"
+        );
+        if !self.replica.is_in_memory() && self.replica.read_failure().is_some() {
             self.with_recovery(out, |recovery, cx, out| recovery.retry_read(cx, out));
         }
         loop {

@@ -121,6 +121,12 @@ impl<D: Disk> Replica<D> {
         &self.storage
     }
 
+    /// Returns whether the node has [no disk](crate::store::storage::disk::NoDisk). Its storage then
+    /// never fails, fills up or loses a write.
+    pub(crate) fn is_in_memory(&self) -> bool {
+        self.storage.engine().is_in_memory()
+    }
+
     /// Estimates the memory that a clone allocates.
     pub(crate) fn clone_bytes(&self) -> u64 {
         let indexes =
@@ -218,8 +224,7 @@ impl<D: Disk> Replica<D> {
     /// have assigned it a dot since.
     pub(crate) fn register_write(&mut self, from: NodeId, request: RequestId) -> bool {
         // Nodes in memory serve one request at a time, so only the latest write can arrive again.
-        let is_in_memory = self.storage.engine().is_in_memory();
-        let window = if is_in_memory { 1 } else { DEDUP_WINDOW };
+        let window = if self.is_in_memory() { 1 } else { DEDUP_WINDOW };
         self.dedup.insert(from, request, window)
     }
 
@@ -337,7 +342,7 @@ impl<D: Disk> Replica<D> {
                 return;
             }
             // Preloaded rows are not on the disk, so only the journal remembers that they arrived.
-            self.journal.write(&Entry::Received(held.clone()));
+            self.add_to_journal(&Entry::Received(held.clone()));
         }
         for (key, siblings) in &batch.records {
             // Another source may have sent the record, or this node may already be a replica.
@@ -557,7 +562,7 @@ impl<D: Disk> Replica<D> {
         };
         // A commit syncs the engine before the journal, so this entry is never durable before the
         // deletions.
-        self.journal.write(&Entry::Step(Step::Released));
+        self.add_to_journal(&Entry::Step(Step::Released));
         out.observe(Event::Released { version, load });
         self.append(Record::Released(version), ack, out);
         true

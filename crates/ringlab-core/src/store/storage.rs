@@ -267,8 +267,10 @@ impl<D: disk::Disk> Storage<Lsm<D>> {
         let written = self.engine.get_cached(key)?;
         Some(self.with_row(key, Some(&*written).filter(|it| !it.is_empty())))
     }
+}
 
-    /// Takes over the records of an earlier run, if both engines are [in memory](Lsm::set_in_memory).
+impl Storage<Lsm<disk::NoDisk>> {
+    /// Takes over the records of the node's earlier run.
     pub(crate) fn take_records_of(&mut self, earlier: &mut Self) {
         self.engine.take_records_of(&mut earlier.engine);
         self.load = std::mem::take(&mut earlier.load);

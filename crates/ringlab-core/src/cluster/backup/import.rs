@@ -107,7 +107,7 @@ impl Cluster {
 
     /// Returns an empty cluster with the same nodes, settings and time. The same nodes are down in it.
     fn without_keys(&self) -> Result<Self> {
-        let mut empty = Self::start(self.ring.clone(), self.settings, self.unix_time())?;
+        let mut empty = Self::start(self.ring.clone(), self.settings, self.unix_time());
         empty.start = self.start;
         empty.lineage = self.lineage.clone();
         empty.track_changes(self.changes.is_tracking());

@@ -6,7 +6,7 @@ use crate::store::coordinator::direct::LocalReplicas;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::{NewVersion, RequestKind};
-use crate::store::storage::disk::MemoryDisk;
+use crate::store::storage::disk::NoDisk;
 use crate::store::{Node, Outcome, Request};
 
 /// What a test can do to the direct path.
@@ -21,7 +21,7 @@ pub(in crate::cluster) enum Tampering {
     SkipsReplica(NodeId),
 }
 
-impl Driver<MemoryDisk> {
+impl Driver<NoDisk> {
     /// Carries out a request without messages, or returns `None` if it needs them.
     pub(in crate::cluster) fn call_directly(
         &mut self,
@@ -57,12 +57,12 @@ impl Driver<MemoryDisk> {
     }
 
     /// Returns a node that must be running, for changes that cause no effects.
-    pub(in crate::cluster) fn node_mut(&mut self, id: NodeId) -> &mut Node {
+    pub(in crate::cluster) fn node_mut(&mut self, id: NodeId) -> &mut Node<NoDisk> {
         self.nodes.get_mut(&id).expect("the node is running")
     }
 }
 
-impl LocalReplicas for Driver<MemoryDisk> {
+impl LocalReplicas for Driver<NoDisk> {
     fn add_version(
         &mut self,
         issuer: NodeId,

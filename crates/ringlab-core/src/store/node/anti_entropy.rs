@@ -40,6 +40,8 @@ impl<D: Disk> Node<D> {
     ) {
         // Fetches belong to a resync, which must also work while exchanges are suspended.
         match message {
+            // Nodes in memory never resync.
+            _ if self.replica.is_in_memory() => {}
             AntiEntropyMessage::Fetch { number, tokens } => {
                 return self.with_recovery(out, |recovery, cx, out| {
                     recovery.handle_fetch(from, number, &tokens, None, cx, out)

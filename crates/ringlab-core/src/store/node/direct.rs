@@ -11,10 +11,10 @@ use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::Stage;
 use crate::store::protocol::{NewVersion, Request};
 use crate::store::recovery::Write;
-use crate::store::storage::disk::{Disk, MemoryDisk};
+use crate::store::storage::disk::Disk;
 use crate::time::Instant;
 
-use super::Node;
+use super::{MemoryNode, Node};
 
 #[doc(hidden)]
 impl<D: Disk> Node<D> {
@@ -61,7 +61,7 @@ impl<D: Disk> Node<D> {
     }
 }
 
-impl Node<MemoryDisk> {
+impl MemoryNode {
     /// Prepares a write without messages, or returns `None` if the driver must send it as usual. `node`
     /// returns a running node, which may be this one.
     pub(crate) fn write_directly<'a, 'n>(

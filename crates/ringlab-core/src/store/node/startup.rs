@@ -32,7 +32,7 @@ use super::{Node, StartError, StartOptions};
 
 /// The epoch of stored founding settings. It outranks the settings passed to a later start, and
 /// precedes every change.
-const FOUNDING_EPOCH: Epoch = Epoch {
+pub(super) const FOUNDING_EPOCH: Epoch = Epoch {
     number: 0,
     by: NodeId(0),
     generation: 1,
@@ -99,9 +99,13 @@ fn format(
     if let Some(name) = Journal::overwritten_by_format(disk) {
         return Err(StartError::AlreadyUsed(name.into()));
     }
+    Ok(Journal::format(disk, &founding_entries(layout, settings)).map_err(OpenError::from)?)
+}
+
+/// Returns the first entries of a founding member's journal.
+pub(super) fn founding_entries(layout: &Layout, settings: VersionedSettings) -> [Entry; 3] {
     let layout = Entry::Layout(layout.stage().version, layout.placement().clone());
-    let entries = [Entry::Generation(0), layout, Entry::Settings(settings)];
-    Ok(Journal::format(disk, &entries).map_err(OpenError::from)?)
+    [Entry::Generation(0), layout, Entry::Settings(settings)]
 }
 
 impl<D: Disk> Node<D> {
@@ -312,12 +316,30 @@ impl<D: Disk> Node<D> {
             storage.try_hold(keyspace, &held)?;
         }
 
+        let mut node = Self::restore(options, settings, layout, recovered, storage, journal);
+        node.replica.postpone_deletion(&postponed);
+        node.replica.commit_recovery();
+        let disk = node.storage().engine().disk();
+        let record = LossRecord::read(disk, options.entropy).map_err(JournalError::from)?;
+        node.recovery.restore_losses(record, loss, warnings);
+        Ok(node)
+    }
+
+    /// Builds a node from the state that its journal has `recovered`, which includes `layout`.
+    pub(super) fn restore(
+        options: &StartOptions,
+        settings: VersionedSettings,
+        layout: Option<Layout>,
+        recovered: RecoveredState,
+        storage: Storage<Lsm<D>>,
+        journal: Journal,
+    ) -> Self {
         let version = layout.as_ref().map_or(0, |layout| layout.stage().version);
         let actor = Actor {
-            node: id,
+            node: options.node,
             since: actor_epoch(recovered.generation, version),
         };
-        let membership = MembershipState::recover(id, layout, &recovered);
+        let membership = MembershipState::recover(options.node, layout, &recovered);
         let mut replica = Replica::new(
             actor,
             recovered.generation,
@@ -328,16 +350,11 @@ impl<D: Disk> Node<D> {
         // This must precede restoring the hints, each of which gets a new actor.
         replica.randomize_actors(options.entropy);
         replica.hints_mut().restore(recovered.hints);
-        replica.postpone_deletion(&postponed);
         let mut node = Self::new(options, settings, membership, replica);
         node.recovery.restore_checkpoints(recovered.checkpoints);
         node.replica.set_alone(node.membership.is_alone());
-        node.replica.commit_recovery();
-        let disk = node.storage().engine().disk();
-        let record = LossRecord::read(disk, options.entropy).map_err(JournalError::from)?;
-        node.recovery.restore_losses(record, loss, warnings);
         node.measure_downtime(recovered.heartbeat, options.unix_time);
-        Ok(node)
+        node
     }
 
     /// Starts the background protocols and resumes work that a restart interrupted.
@@ -511,7 +528,7 @@ fn checked(versioned: VersionedSettings) -> Result<VersionedSettings, OpenError>
 }
 
 /// Returns the settings with the later epoch, preferring `given` on a tie.
-fn latest_settings(
+pub(super) fn latest_settings(
     given: VersionedSettings,
     journaled: Option<VersionedSettings>,
 ) -> VersionedSettings {

@@ -20,7 +20,7 @@ impl<D: Disk> Node<D> {
     /// values with tombstones.
     pub(super) fn run_tombstone_gc(&mut self, out: &mut Outbox<'_>) {
         // A `Cluster` has a collector of its own, which needs no grace period.
-        if self.replica.storage().engine().is_in_memory() {
+        if self.replica.is_in_memory() {
             return;
         }
         let unix_millis = self.agreed_clock(out.now);
@@ -52,6 +52,9 @@ impl<D: Disk> Node<D> {
         message: TombstoneGcMessage,
         out: &mut Outbox<'_>,
     ) {
+        if self.replica.is_in_memory() {
+            return;
+        }
         match message {
             TombstoneGcMessage::Check {
                 number,

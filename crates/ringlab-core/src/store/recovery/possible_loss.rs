@@ -86,6 +86,12 @@ impl Recovery {
         self.loss_record.loss.as_ref()
     }
 
+    /// Takes over the reports of an `earlier` run of a node in memory, which has no file for them.
+    pub(crate) fn take_losses_of(&mut self, earlier: Self) {
+        self.loss_record.log = earlier.loss_record.log;
+        self.loss_record.loss = earlier.loss_record.loss;
+    }
+
     /// Adds `ranges` to the possible loss, and tells the members.
     pub(super) fn note_possible_loss(
         &mut self,
@@ -253,7 +259,9 @@ impl Recovery {
     /// Returns whether the log is now on disk.
     fn save_loss_log(&mut self, cx: &mut Context<'_, impl Disk>) -> bool {
         let record = &mut self.loss_record;
-        if record.is_unsaved {
+        if cx.replica.is_in_memory() {
+            record.is_unsaved = false;
+        } else if record.is_unsaved {
             let disk = cx.replica.storage_mut().engine_mut().disk_mut();
             record.is_unsaved = replace_file(disk, FILE, record.log.encode().as_bytes()).is_err();
         }

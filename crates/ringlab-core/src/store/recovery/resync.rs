@@ -137,6 +137,9 @@ impl Recovery {
         cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
+        if cx.replica.is_in_memory() {
+            return;
+        }
         // A flush may make room at any moment. If none does, a page may still bring deletes.
         let is_recent = |at: Instant| out.now < at + RESYNC_RETRY_INTERVAL;
         let has_room =
@@ -352,6 +355,9 @@ impl Recovery {
 
     /// Sends the next fetch request, or completes the resync if no source remains.
     fn fetch_next(&mut self, cx: &mut Context<'_, impl Disk>, out: &mut Outbox<'_>) {
+        if cx.replica.is_in_memory() {
+            return;
+        }
         let Some(layout) = cx.membership.layout() else {
             return;
         };

@@ -121,6 +121,8 @@ impl Recovery {
         out: &mut Outbox<'_>,
     ) {
         let is_lost = self.checkpoints.journaled.own.has_lost(remembered);
+        debug_assert!(!is_lost || !cx.replica.is_in_memory());
+        let is_lost = is_lost && !cx.replica.is_in_memory();
         if let State::Verifying(verification) = &mut self.state {
             verification.is_rolled_back |= is_lost;
             let known = verification.latest.into_iter().chain([remembered]);
@@ -161,7 +163,7 @@ impl Recovery {
             cx.replica.distrust_all_ranges(out);
             self.startup_loss = Some(CAUSE.into());
         }
-        if verification.is_rolled_back || is_flagged {
+        if (verification.is_rolled_back || is_flagged) && !cx.replica.is_in_memory() {
             self.record_rollback(verification.latest, cx, out);
             // The resync asks only the other replicas for a later layout, and there may be none.
             let members = self.choose_witnesses(cx.membership.members().to_vec(), cx);

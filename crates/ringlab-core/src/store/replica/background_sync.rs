@@ -22,7 +22,8 @@ impl<D: Disk> Replica<D> {
             || self.journal_needs_compaction(now);
         // Only the blocking sync goes on to salvage files and to erase malformed records.
         let has_repairs = !self.salvage.is_empty();
-        self.is_storage_healthy()
+        !self.is_in_memory()
+            && self.is_storage_healthy()
             && !self.is_syncing()
             && has_unsynced_data
             && !has_journal_work
@@ -30,8 +31,8 @@ impl<D: Disk> Replica<D> {
     }
 
     /// Returns whether a commit is running in the background.
-    pub(crate) const fn is_syncing(&self) -> bool {
-        self.commit.is_running_in_background()
+    pub(crate) fn is_syncing(&self) -> bool {
+        !self.is_in_memory() && self.commit.is_running_in_background()
     }
 
     /// Starts to commit the buffered writes. [`Self::may_sync_in_background`] must be true.

@@ -30,7 +30,7 @@ impl<D: Disk> Replica<D> {
         // Peers may know dots of this node that its disk has forgotten.
         self.skip_generations(out);
         self.damage.add(owned);
-        self.journal.write(&Entry::Corrupt(owned.clone()));
+        self.add_to_journal(&Entry::Corrupt(owned.clone()));
         out.observe(Event::DataLost {
             cause: reason.into(),
             millionths: millionths(owned),
@@ -67,7 +67,7 @@ impl<D: Disk> Replica<D> {
     fn skip_generations(&mut self, out: &mut Outbox<'_>) {
         let generation = self.issuer.skip_generations(out);
         self.hints.start_generation(generation);
-        self.journal.write(&Entry::Generation(generation));
+        self.add_to_journal(&Entry::Generation(generation));
     }
 
     /// Marks ranges as corrupt and switches to a new actor, because the lost records may include
@@ -77,8 +77,8 @@ impl<D: Disk> Replica<D> {
         let generation = self.issuer.next_generation();
         // The corrupt data is removed only after the sync that this requests. Otherwise a crash
         // could leave a store that looks intact and lacks records.
-        self.journal.write(&Entry::Generation(generation));
-        self.journal.write(&Entry::Corrupt(lost.clone()));
+        self.add_to_journal(&Entry::Generation(generation));
+        self.add_to_journal(&Entry::Corrupt(lost.clone()));
         self.append(Record::Merge([].into()), None, out);
         out.observe(Event::DataLost {
             cause: reason,
@@ -103,7 +103,7 @@ impl<D: Disk> Replica<D> {
     /// Records that all corrupt ranges have been resynced.
     pub(crate) fn finish_resync(&mut self, out: &mut Outbox<'_>) {
         self.damage.finish_resync();
-        self.journal.write(&Entry::Resynced);
+        self.add_to_journal(&Entry::Resynced);
         self.append(Record::Merge([].into()), None, out);
         out.observe(Event::Resynced);
     }

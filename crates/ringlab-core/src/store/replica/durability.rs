@@ -10,7 +10,7 @@ use crate::store::model::settings::Settings;
 use crate::store::protocol::layout::Stage;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{AppendId, Message, Record};
-use crate::store::replica::journal::{Entry, JournalError};
+use crate::store::replica::journal::{Entry, Journal, JournalError};
 use crate::store::storage::disk::{Disk, DiskError};
 use crate::store::storage::{LsmError, LsmSettings, SLICE_BYTES, StorageEngine, Work};
 use crate::time::Instant;
@@ -75,7 +75,9 @@ impl<D: Disk> Replica<D> {
         // The buffered writes have fitted, which is the only proof that there is room again.
         self.health.mark_has_room(out);
         let replies = self.commit.finish(out);
-        self.salvage_corrupt_files(out);
+        if !self.is_in_memory() {
+            self.salvage_corrupt_files(out);
+        }
         self.set_work_timer(out);
         Some(replies)
     }
@@ -88,6 +90,9 @@ impl<D: Disk> Replica<D> {
     /// Runs a slice of background storage work, or retries the sync if the disk was full.
     pub(crate) fn run_background_work(&mut self, out: &mut Outbox<'_>) {
         self.timer.expire();
+        if self.is_in_memory() {
+            return;
+        }
         match self.health.state() {
             DiskState::Failed => {}
             DiskState::Full => {
@@ -116,13 +121,22 @@ impl<D: Disk> Replica<D> {
         }
     }
 
+    /// Appends a journal entry, which the next sync makes durable.
+    pub(super) fn add_to_journal(&mut self, entry: &Entry) {
+        if self.is_in_memory() {
+            self.journal.apply(entry.clone());
+        } else {
+            self.journal.write(entry);
+        }
+    }
+
     /// Appends a journal entry and requests a sync.
     pub(crate) fn write_journal(&mut self, entry: &Entry, out: &mut Outbox<'_>) {
         if matches!(entry, Entry::Checkpoint(_)) {
             // A witness journals these even if all the writes are for other nodes' keys.
             self.storage.engine_mut().postpone_idle();
         }
-        self.journal.write(entry);
+        self.add_to_journal(entry);
         self.commit.request_sync(out);
     }
 
@@ -133,7 +147,7 @@ impl<D: Disk> Replica<D> {
         stage: Stage,
         out: &mut Outbox<'_>,
     ) -> AppendId {
-        self.journal.write(entry);
+        self.add_to_journal(entry);
         self.append(Record::Step(stage), None, out)
     }
 
@@ -161,6 +175,10 @@ impl<D: Disk> Replica<D> {
     /// Replaces the journal with a snapshot of `entries`.
     pub(crate) fn compact_journal(&mut self, entries: &[Entry], now: Instant) {
         self.hint_ages_journaled_at = now;
+        if self.is_in_memory() {
+            self.journal = Journal::in_memory(entries.to_vec());
+            return;
+        }
         let disk = self.storage.engine_mut().disk_mut();
         if let Err(error) = self.journal.compact(disk, entries) {
             // A compaction only writes, so it cannot find corruption or invalid settings.
@@ -205,11 +223,10 @@ impl<D: Disk> Replica<D> {
     pub(super) fn sync_logs(&mut self) -> Result<(), LsmError> {
         let engine = self.storage.engine_mut();
         engine.sync()?;
-        self.journal.sync(engine.disk_mut())?;
         if engine.is_in_memory() {
-            // Memory cannot lose the end of a log, so it needs no watermarks.
             return Ok(());
         }
+        self.journal.sync(engine.disk_mut())?;
         Ok(self.write_watermarks()?)
     }
 

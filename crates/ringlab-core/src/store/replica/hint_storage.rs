@@ -143,13 +143,13 @@ impl<D: Disk> Replica<D> {
         // A journal entry replaces the earlier one of its hint, so it must hold the merged
         // versions.
         if let Some(hint) = self.hints.snapshot(&hint_key, out.now) {
-            self.journal.write(&Entry::Hint(hint_key.clone(), hint));
+            self.add_to_journal(&Entry::Hint(hint_key.clone(), hint));
         }
         Record::Hint(hint_key, siblings.clone())
     }
 
     fn journal_hint_removal(&mut self, hint_key: HintKey, out: &mut Outbox<'_>) {
-        self.journal.write(&Entry::HintRemoved(hint_key.clone()));
+        self.add_to_journal(&Entry::HintRemoved(hint_key.clone()));
         self.append(Record::HintGone(hint_key), None, out);
     }
 }

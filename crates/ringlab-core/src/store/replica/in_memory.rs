@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 
 use super::Replica;
-use super::journal::Entry;
+use super::journal::{Entry, Journal, RecoveredState};
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
@@ -11,9 +11,14 @@ use crate::store::model::version::Siblings;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{NewVersion, RequestId};
 use crate::store::storage::LsmError;
-use crate::store::storage::disk::Disk;
+use crate::store::storage::disk::NoDisk;
 
-impl<D: Disk> Replica<D> {
+impl Replica<NoDisk> {
+    /// Returns the journal and the state with which this replica restarts.
+    pub(crate) fn reopen_journal(&mut self) -> (Journal, RecoveredState) {
+        self.journal.reopen()
+    }
+
     /// Replaces the values that have expired at `unix_millis` with tombstones, in records and in hints,
     /// and syncs that. O(records + hints).
     pub(crate) fn drop_expired(
@@ -48,7 +53,7 @@ impl<D: Disk> Replica<D> {
             return Ok(());
         }
         for hint_key in self.hints.expire_all(out) {
-            self.journal.write(&Entry::HintRemoved(hint_key));
+            self.add_to_journal(&Entry::HintRemoved(hint_key));
         }
         self.sync_logs()
     }
@@ -88,7 +93,6 @@ impl<D: Disk> Replica<D> {
     /// Merges a record into an engine in memory, which has nothing to sync.
     #[cfg(feature = "serde")]
     pub(crate) fn store_synced(&mut self, key: &Key, record: &Siblings) {
-        debug_assert!(self.storage.engine().is_in_memory());
         self.merge(key, record);
     }
 
@@ -98,6 +102,6 @@ impl<D: Disk> Replica<D> {
         // The engine has no entry for a key without versions.
         let before = (!before.is_empty()).then(|| before.clone());
         let joined = self.storage.join_known_record(key, before, record);
-        self.track_merge(key, joined.expect("a disk in memory cannot fail"));
+        self.track_merge(key, joined.expect("an engine in memory cannot fail"));
     }
 }

@@ -8,6 +8,7 @@
 
 mod checkpoints;
 mod entry;
+mod in_memory;
 mod state;
 
 use std::fmt;
@@ -68,6 +69,8 @@ pub(crate) struct Journal {
     hints_end: u64,
     /// See [`Self::has_unsynced_state`].
     has_unsynced_state: bool,
+    /// The effect of all entries. Only a journal [in memory](in_memory) keeps it.
+    state: Option<Box<RecoveredState>>,
 }
 
 /// An error from opening or compacting the journal.
@@ -146,6 +149,7 @@ impl Journal {
             entries_end: 0,
             hints_end: 0,
             has_unsynced_state: true,
+            state: None,
         };
         ignore_full(journal.complete_recovery(disk))?;
         Ok(Some((journal, state)))
@@ -342,6 +346,7 @@ impl Journal {
             entries_end: 0,
             hints_end: 0,
             has_unsynced_state: true,
+            state: None,
         })
     }
 }

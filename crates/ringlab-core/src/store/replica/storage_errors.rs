@@ -23,7 +23,7 @@ impl<D: Disk> Replica<D> {
 
     /// Handles queued storage errors.
     pub(crate) fn handle_storage_errors(&mut self, out: &mut Outbox<'_>) {
-        if !self.health.has_errors() {
+        if self.is_in_memory() || !self.health.has_errors() {
             return;
         }
         for queued in self.health.take_errors() {
@@ -150,6 +150,9 @@ impl<D: Disk> Replica<D> {
 
     /// Verifies a slice of the tables, and has what is corrupt restored.
     pub(crate) fn scrub(&mut self, cursor: &mut ScrubCursor, out: &mut Outbox<'_>) -> Work {
+        if self.is_in_memory() {
+            return Work::Idle;
+        }
         match self.storage.engine().scrub_step(cursor, SLICE_BYTES) {
             Ok(work) => return work,
             // The table's index and filter are also in memory, so rewriting it loses nothing.

@@ -138,6 +138,9 @@ impl<D: Disk> Replica<D> {
     /// may delete, and postpones the rest. Returns `None` after a storage error.
     /// O(records that have not been examined).
     pub(crate) fn prepare_to_delete(&mut self, ranges: &RangeSet) -> Option<RangeSet> {
+        if self.is_in_memory() {
+            return Some(ranges.clone());
+        }
         // Any other node deletes only ranges that their new owners have confirmed.
         if !self.damage.is_restored() {
             let written = self.damage.unmerged.write(&mut self.storage);

@@ -39,7 +39,7 @@ impl<D: Disk> Replica<D> {
     /// Runs the tick if it is due, and sets a timer for the next one unless all is quiet. Any input
     /// drives this, so an idle node needs no timer.
     pub(crate) fn run_upkeep(&mut self, is_joining: bool, out: &mut Outbox<'_>) {
-        if self.health.has_failed() {
+        if self.is_in_memory() || self.health.has_failed() {
             return;
         }
         let is_loading = is_joining || self.damage.needs_resync();

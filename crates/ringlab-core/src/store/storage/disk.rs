@@ -13,6 +13,7 @@
 pub(crate) mod checksum;
 pub(crate) mod log;
 mod memory;
+mod none;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -20,6 +21,7 @@ use std::rc::Rc;
 use super::Task;
 
 pub use memory::MemoryDisk;
+pub(crate) use none::NoDisk;
 
 /// Maximum length of a file name, in bytes.
 pub const NAME_BYTES_MAX: usize = 64;
@@ -169,6 +171,12 @@ pub trait Disk {
     /// default. A node uses it to refuse puts before the disk is full.
     fn available_bytes(&self) -> Option<u64> {
         None
+    }
+
+    /// Returns `false` only for the stand-in that the nodes of a `Cluster` have in place of a disk.
+    #[doc(hidden)]
+    fn has_files(&self) -> bool {
+        true
     }
 
     /// Reads a whole file.

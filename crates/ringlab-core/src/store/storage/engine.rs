@@ -94,22 +94,7 @@ pub trait StorageEngine {
         budget: &mut u64,
         visitor: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
     ) -> Result<Option<Token>, Self::Error> {
-        let mut last = None;
-        let mut stopped = None;
-        self.visit(range, &mut |key, record| {
-            let token = key.token();
-            // The caller resumes at a token, so stopping between keys that share one would visit
-            // some twice. The first token is always finished, so that every call makes progress.
-            let is_new_token = last.replace(token).is_some_and(|last| last != token);
-            if (*budget == 0 && is_new_token) || visitor(key, record).is_break() {
-                stopped = Some(token);
-                return ControlFlow::Break(());
-            }
-            let bytes = key.bytes().len() as u64 + record.bytes();
-            *budget = budget.saturating_sub(bytes + ENTRY_COST_BYTES);
-            ControlFlow::Continue(())
-        })?;
-        Ok(stopped)
+        visit_within_budget(self, range, budget, visitor)
     }
 
     /// Makes all earlier writes durable and returns the sequence number of the last one.
@@ -199,6 +184,31 @@ pub trait StorageEngine {
         }
         Ok(sequence)
     }
+}
+
+/// Implements [`StorageEngine::visit_bounded`] for an engine that has no obsolete entries.
+pub(super) fn visit_within_budget<E: StorageEngine + ?Sized>(
+    engine: &E,
+    range: TokenRange,
+    budget: &mut u64,
+    visitor: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
+) -> Result<Option<Token>, E::Error> {
+    let mut last = None;
+    let mut stopped = None;
+    engine.visit(range, &mut |key, record| {
+        let token = key.token();
+        // The caller resumes at a token, so stopping between keys that share one would visit
+        // some twice. The first token is always finished, so that every call makes progress.
+        let is_new_token = last.replace(token).is_some_and(|last| last != token);
+        if (*budget == 0 && is_new_token) || visitor(key, record).is_break() {
+            stopped = Some(token);
+            return ControlFlow::Break(());
+        }
+        let bytes = key.bytes().len() as u64 + record.bytes();
+        *budget = budget.saturating_sub(bytes + ENTRY_COST_BYTES);
+        ControlFlow::Continue(())
+    })?;
+    Ok(stopped)
 }
 
 /// Splits `range` into inclusive `(first, last)` spans that do not wrap, in ascending order.

@@ -58,7 +58,9 @@ use crate::store::model::version::Siblings;
 use crate::store::storage::disk::log::{self, Log, LogPosition};
 use crate::store::storage::disk::{Disk, DiskError, checksum};
 
-use super::engine::{ENTRY_COST_BYTES, SequenceNumber, Stats, StorageEngine, Work, spans};
+use super::engine::{
+    ENTRY_COST_BYTES, SequenceNumber, Stats, StorageEngine, Work, spans, visit_within_budget,
+};
 use super::key_range::has_value;
 use super::memory::keys_of;
 use background::RunningTask;
@@ -180,8 +182,6 @@ pub struct Lsm<D> {
     /// The unlisted tables that recovery has left to check. Compactions wait for them, because they
     /// drop the deletion markers that a check relies on.
     leftovers: Vec<TableCheck>,
-    /// See [`in_memory`].
-    is_in_memory: bool,
     counts: Counts,
     dead: DeadBytes,
     reclaim: Reclaim,
@@ -213,7 +213,9 @@ impl<D: Disk> Lsm<D> {
     pub fn set_settings(&mut self, settings: LsmSettings) -> Result<(), OutOfBounds> {
         settings.check()?;
         self.settings = settings;
-        self.cache.get_mut().shrink(settings.cache_bytes);
+        if !self.is_in_memory() {
+            self.cache.get_mut().shrink(settings.cache_bytes);
+        }
         Ok(())
     }
 
@@ -225,7 +227,7 @@ impl<D: Disk> Lsm<D> {
 
     /// Returns whether [`work`](StorageEngine::work) has a pending flush or an unfinished compaction.
     #[must_use]
-    pub(crate) const fn has_pending_work(&self) -> bool {
+    pub(crate) fn has_pending_work(&self) -> bool {
         let has_job = self.job.is_some() || self.task.is_some() || !self.paused_jobs.is_empty();
         let is_flush_due = self.frozen.is_some() || self.is_full();
         let has_cleanup = !self.garbage.is_empty() || !self.leftovers.is_empty();
@@ -233,11 +235,11 @@ impl<D: Disk> Lsm<D> {
     }
 
     /// Returns whether the memtable or its log is large enough to require a flush.
-    const fn is_full(&self) -> bool {
+    fn is_full(&self) -> bool {
         let is_at_limit = self.fill_bytes() >= self.settings.memtable_bytes;
         // On a small disk, the memtable is flushed early, so that its table can still be rewritten.
         let fills_table = self.memtable.stored_bytes() >= self.space.table_bytes_max;
-        !self.is_in_memory && (is_at_limit || fills_table)
+        !self.is_in_memory() && (is_at_limit || fills_table)
     }
 
     /// Returns how much of the memtable's size limit is used, by the memtable or by its log.
@@ -327,6 +329,9 @@ impl<D: Disk> Lsm<D> {
     pub(super) fn get_cached(&self, key: &Key) -> Option<Cow<'_, Siblings>> {
         if let Some(record) = self.find_unflushed(key) {
             return Some(Cow::Borrowed(record));
+        }
+        if self.is_in_memory() {
+            return Some(Cow::Owned(Siblings::default()));
         }
         let cache = self.cache.read();
         for table in self.tables.iter().rev() {
@@ -565,12 +570,15 @@ impl<D: Disk> StorageEngine for Lsm<D> {
     type Error = LsmError;
 
     fn get(&self, key: &Key) -> Result<Option<Cow<'_, Siblings>>, LsmError> {
+        if self.is_in_memory() {
+            return Ok(self.memtable.get(key).map(Cow::Borrowed));
+        }
         self.find(key)
     }
 
     fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<SequenceNumber, LsmError> {
         self.ensure_running()?;
-        if self.is_in_memory {
+        if self.is_in_memory() {
             self.put_in_memory(key, siblings);
         } else {
             self.put_logged(key, siblings)?;
@@ -588,6 +596,10 @@ impl<D: Disk> StorageEngine for Lsm<D> {
         range: TokenRange,
         visitor: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
     ) -> Result<(), LsmError> {
+        if self.is_in_memory() {
+            self.visit_memtable(range, visitor);
+            return Ok(());
+        }
         let mut unlimited = u64::MAX;
         self.visit_bounded(range, &mut unlimited, visitor).map(drop)
     }
@@ -598,12 +610,19 @@ impl<D: Disk> StorageEngine for Lsm<D> {
         budget: &mut u64,
         visitor: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
     ) -> Result<Option<Token>, LsmError> {
+        if self.is_in_memory() {
+            return visit_within_budget(self, range, budget, visitor);
+        }
         self.entries(range, budget, &mut |token, key, stored| {
             stored.with_record(token, key, &mut *visitor)
         })
     }
 
     fn sync(&mut self) -> Result<SequenceNumber, LsmError> {
+        if self.is_in_memory() {
+            self.durable = self.written;
+            return Ok(self.durable());
+        }
         // This also fails if the engine has stopped. A sync after a failed one could succeed
         // without the earlier bytes.
         self.finish_sync()?;

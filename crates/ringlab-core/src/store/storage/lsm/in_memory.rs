@@ -1,33 +1,34 @@
-//! The engine of a `Cluster`, whose disk is in memory too.
+//! The engine of a `Cluster`'s node, which has [no disk](NoDisk).
 //!
-//! Such an engine keeps every record in its memtable. A log or a table would only be a second copy in the
-//! same memory, so it writes neither, and has no deletion markers and no dead bytes to reclaim.
+//! Such an engine keeps every record in its memtable. It has no log, no tables, no deletion markers and
+//! no dead bytes to reclaim.
 
+use std::ops::ControlFlow;
+
+use crate::ring::TokenRange;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
-use crate::store::storage::disk::Disk;
+use crate::store::storage::disk::log::Log;
+use crate::store::storage::disk::{Disk, NoDisk};
+use crate::store::storage::engine::spans;
+use crate::store::storage::memory::keys_of;
 
-use super::Lsm;
 use super::memtable::Entry;
+use super::recovery::empty;
+use super::{Lsm, LsmSettings, WAL};
 
 /// Roughly the encoded size of a version without its value.
 const VERSION_BYTES: u64 = 24;
 
-impl<D: Disk> Lsm<D> {
-    /// Makes an empty engine keep its records only in memory. They then outlast a restart only through
-    /// [`Self::take_records_of`].
-    pub(crate) fn set_in_memory(&mut self) {
-        debug_assert!(self.tables.is_empty() && self.frozen.is_none() && self.memtable.len() == 0);
-        self.is_in_memory = true;
+impl Lsm<NoDisk> {
+    /// Creates an engine without records.
+    pub(crate) fn in_memory() -> Self {
+        empty(NoDisk, LsmSettings::SMALL, WAL, Log::deferred(WAL, 0, 0))
     }
 
-    pub(crate) const fn is_in_memory(&self) -> bool {
-        self.is_in_memory
-    }
-
-    /// Takes over the records of the engine that had this one's disk before a restart. O(1).
+    /// Takes over the records of the node's engine from before a restart. O(1).
     pub(crate) fn take_records_of(&mut self, earlier: &mut Self) {
-        debug_assert!(self.is_in_memory && earlier.is_in_memory && self.memtable.len() == 0);
+        debug_assert_eq!(self.memtable.len(), 0);
         self.memtable = std::mem::take(&mut earlier.memtable);
     }
 
@@ -35,6 +36,28 @@ impl<D: Disk> Lsm<D> {
     #[cfg(feature = "serde")]
     pub(crate) fn free_some(&mut self) -> bool {
         self.memtable.free_some()
+    }
+}
+
+impl<D: Disk> Lsm<D> {
+    /// Returns whether the engine has [no disk](NoDisk). The answer depends only on `D`, so the
+    /// compiler drops the code that it rules out.
+    pub(crate) fn is_in_memory(&self) -> bool {
+        !self.disk.has_files()
+    }
+
+    pub(super) fn visit_memtable(
+        &self,
+        range: TokenRange,
+        visitor: &mut dyn FnMut(&Key, &Siblings) -> ControlFlow<()>,
+    ) {
+        for (from, to) in spans(range) {
+            for (key, entry) in self.memtable.range(keys_of(from, to)) {
+                if visitor(key, &entry.record).is_break() {
+                    return;
+                }
+            }
+        }
     }
 
     pub(super) fn put_in_memory(&mut self, key: &Key, record: &Siblings) {

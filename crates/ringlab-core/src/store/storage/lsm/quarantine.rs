@@ -60,6 +60,10 @@ impl<D: Disk> Lsm<D> {
     ///
     /// If a crash interrupts this, the next start finds the remaining files and sets them aside.
     pub(crate) fn set_everything_aside(&mut self) -> Result<(), LsmError> {
+        if self.is_in_memory() {
+            self.memtable = Memtable::default();
+            return Ok(());
+        }
         self.ensure_running()?;
         self.abort_jobs();
         // The new segment is the only file that the new manifest lists. The old files are renamed

@@ -119,8 +119,8 @@ impl<D: Disk> Lsm<D> {
     }
 
     /// Records that the node is still writing. An engine in memory has no syncs to avoid.
-    pub(crate) const fn postpone_idle(&mut self) {
-        if !self.is_in_memory {
+    pub(crate) fn postpone_idle(&mut self) {
+        if !self.is_in_memory() {
             self.reclaim.ticks_until_idle = IDLE_TICKS;
         }
     }
@@ -140,8 +140,7 @@ impl<D: Disk> Lsm<D> {
 
     /// Returns whether to flush the memtable before it is full.
     pub(super) fn is_flush_worthwhile(&self) -> bool {
-        let may_flush_early = !self.is_in_memory && !self.reclaim.is_paused();
-        if !may_flush_early || self.memtable.len() == 0 {
+        if self.reclaim.is_paused() || self.memtable.len() == 0 {
             return false;
         }
         if let Some(Request::Flush(segment)) = self.reclaim.request {

@@ -487,7 +487,7 @@ impl Contents {
 }
 
 /// Builds an engine without any data that appends to `log`.
-fn empty<D>(disk: D, settings: LsmSettings, log_format: LogFormat, log: Log) -> Lsm<D> {
+pub(super) fn empty<D>(disk: D, settings: LsmSettings, log_format: LogFormat, log: Log) -> Lsm<D> {
     let first_log = log.number();
     let start = LogPosition {
         segment: first_log,
@@ -515,7 +515,6 @@ fn empty<D>(disk: D, settings: LsmSettings, log_format: LogFormat, log: Log) -> 
         salvage_job: None,
         garbage: Garbage::default(),
         leftovers: Vec::new(),
-        is_in_memory: false,
         counts: Default::default(),
         keys: Locked::default(),
         dead: DeadBytes::default(),

@@ -202,8 +202,10 @@ impl<D: Disk> Lsm<D> {
                 sources.push(directed(entries, range.reverse));
             }
         }
-        for table in self.tables.iter().rev() {
-            sources.push(self.table_keys(table, range)?);
+        if !self.is_in_memory() {
+            for table in self.tables.iter().rev() {
+                sources.push(self.table_keys(table, range)?);
+            }
         }
         let count = sources.len();
         let read = |source: usize| sources[source].next().transpose();
