@@ -433,6 +433,22 @@ impl Disk for Directory {
         })
     }
 
+    #[cfg(target_os = "linux")]
+    fn try_read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> bool {
+        use rustix::io::{ReadWriteFlags, preadv2};
+
+        let length = bytes.len();
+        // Opening a file may wait, so only an open one is read.
+        let file = lock(&self.files)
+            .get(name)
+            .filter(|open| offset.saturating_add(length as u64) <= open.length)
+            .map(|open| open.file.clone());
+        let buffers = &mut [io::IoSliceMut::new(bytes)];
+        file.is_some_and(|file| {
+            preadv2(file, buffers, offset, ReadWriteFlags::NOWAIT) == Ok(length)
+        })
+    }
+
     fn length(&self, name: &str) -> Result<u64, DiskError> {
         if let Some(open) = lock(&self.files).get(name) {
             return Ok(open.length);

@@ -16,8 +16,8 @@ use crate::clock;
 /// Holds a node's driver between two of its turns, where any number of readers can share it.
 ///
 /// Before each turn, the node's thread waits for the readers that are present, and new ones are turned away.
-/// Each holds the lock for one lookup in memory. A reader never owns the driver, so the node's directory is
-/// released by the node's own thread.
+/// Each holds the lock for one lookup in memory or in the operating system's cache. A reader never owns the
+/// driver, so the node's directory is released by the node's own thread.
 ///
 /// The lock is sharded by thread, so that readers do not write to the same cache line.
 #[derive(Clone, Default)]

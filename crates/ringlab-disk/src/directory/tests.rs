@@ -292,3 +292,17 @@ fn copies_of_its_descriptors_do_not_keep_a_dropped_directory_locked() {
     drop(directory);
     assert!(Directory::open(root.path()).is_ok());
 }
+
+#[test]
+fn a_read_without_waiting_gives_only_the_bytes_of_the_file() {
+    let folder = TempDir::new().unwrap();
+    let mut disk = Directory::open(folder.path()).unwrap();
+    disk.create("file").unwrap();
+    disk.append("file", b"left-pad").unwrap();
+    disk.preallocate("file", 4096).unwrap();
+    let mut bytes = [0; 3];
+    // Not every file system has such reads.
+    assert!(!disk.try_read("file", 5, &mut bytes) || &bytes == b"pad");
+    assert!(!disk.try_read("file", 6, &mut bytes));
+    assert!(!disk.try_read("missing", 0, &mut bytes));
+}

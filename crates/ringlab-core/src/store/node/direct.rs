@@ -21,7 +21,7 @@ impl<D: Disk> Node<D> {
     /// Returns this replica's record of `key`, if a coordinator at `stage` may answer with it at once.
     ///
     /// That is never so during a membership change, while any data is damaged or being refilled, while the
-    /// record is not synced, or if finding it would take a read from the disk.
+    /// record is not synced, or if finding it would mean waiting for the disk.
     #[must_use]
     pub fn record_at_once(&self, key: &Key, stage: Stage) -> Option<Siblings> {
         // At another stage, the coordinator may have looked up the wrong replicas.

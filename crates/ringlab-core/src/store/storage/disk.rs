@@ -138,6 +138,13 @@ pub trait Disk {
     /// [`DiskError::Failed`].
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError>;
 
+    /// Like [`read`](Self::read), but gives up if it would have to wait for the device. Returns whether
+    /// it has filled `bytes`. The default always gives up.
+    fn try_read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> bool {
+        let _ = (name, offset, bytes);
+        false
+    }
+
     /// Returns the length of a file in bytes.
     ///
     /// # Errors
@@ -270,6 +277,10 @@ impl<D: Disk> Disk for Rc<RefCell<D>> {
 
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError> {
         self.borrow().read(name, offset, bytes)
+    }
+
+    fn try_read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> bool {
+        self.borrow().try_read(name, offset, bytes)
     }
 
     fn length(&self, name: &str) -> Result<u64, DiskError> {

@@ -325,7 +325,7 @@ impl<D: Disk> Lsm<D> {
     }
 
     /// Returns the record of `key`, which is empty if there is none. Returns `None` if that would take a
-    /// block that is not in the cache, or if the record is damaged.
+    /// block that neither the engine nor the operating system has cached, or if the record is damaged.
     pub(super) fn get_cached(&self, key: &Key) -> Option<Cow<'_, Siblings>> {
         if let Some(record) = self.find_unflushed(key) {
             return Some(Cow::Borrowed(record));
@@ -333,14 +333,26 @@ impl<D: Disk> Lsm<D> {
         if self.is_in_memory() {
             return Some(Cow::Owned(Siblings::default()));
         }
-        let cache = self.cache.read();
+        let record_of = |encoded: &[u8]| match encoded {
+            // This is a deletion marker, which hides the records in older tables.
+            [] => Some(Cow::Owned(Siblings::default())),
+            _ => decode(key.token(), encoded).ok().map(Cow::Owned),
+        };
         for table in self.tables.iter().rev() {
             for index in table.blocks_with(key.token()) {
-                match cache.get(table, index)?.find(key).ok()? {
-                    None => {}
-                    // This is a deletion marker, which hides the records in older tables.
-                    Some([]) => return Some(Cow::Owned(Siblings::default())),
-                    Some(record) => return decode(key.token(), record).ok().map(Cow::Owned),
+                if let Some(block) = self.cache.read().get(table, index) {
+                    if let Some(encoded) = block.find(key).ok()? {
+                        return record_of(encoded);
+                    }
+                } else {
+                    let block = table.try_read_block(&self.disk, index)?;
+                    let bytes_max = self.settings.cache_bytes;
+                    self.cache
+                        .write()
+                        .insert(table, index, block.clone(), bytes_max);
+                    if let Some(encoded) = sstable::find_in(&block, key.bytes()).ok()? {
+                        return record_of(&block[encoded]);
+                    }
                 }
             }
         }

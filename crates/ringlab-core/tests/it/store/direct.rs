@@ -5,7 +5,7 @@ use std::time::Duration;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::Request;
 use ringlab_core::store::model::version::Siblings;
-use ringlab_core::store::storage::disk::MemoryDisk;
+use ringlab_core::store::storage::disk::{Disk, MemoryDisk};
 use ringlab_core::time::Instant;
 
 use super::cluster::{Cluster, key, put};
@@ -59,16 +59,37 @@ fn it_leaves_a_stale_replica_to_read_repair() {
     assert_eq!(read_directly(&cluster).as_deref(), Some("2"));
 }
 
-#[test]
-fn it_reads_a_table_only_from_the_cache() {
+/// Like [`with_value`], but the last replica has the value only in a table that it has not read.
+fn with_value_in_table() -> (Cluster, u32) {
     let (mut cluster, last) = with_value();
-    let stage = cluster.node(last).layout().unwrap().stage();
     // A start flushes the log to a table.
     cluster.restart(last);
     cluster.run_for(10 * SECOND);
-    assert_eq!(cluster.node(last).record_at_once(&key("k"), stage), None);
-    cluster.values(last, "k");
+    (cluster, last)
+}
+
+fn corrupt_tables(disk: &mut MemoryDisk) {
+    let mut names = disk.list().unwrap();
+    names.retain(|name| name.ends_with(".table"));
+    assert!(!names.is_empty());
+    for name in names {
+        disk.file_mut(&name).unwrap()[0] ^= 1;
+    }
+}
+
+#[test]
+fn it_reads_a_table_that_needs_no_wait_and_caches_the_block() {
+    let (cluster, last) = with_value_in_table();
     assert_eq!(read_directly(&cluster).as_deref(), Some("1"));
+    cluster.edit_disk(last, corrupt_tables);
+    assert_eq!(read_directly(&cluster).as_deref(), Some("1"));
+}
+
+#[test]
+fn it_gives_up_on_a_corrupt_block() {
+    let (cluster, last) = with_value_in_table();
+    cluster.edit_disk(last, corrupt_tables);
+    assert_eq!(read_directly(&cluster), None);
 }
 
 #[test]

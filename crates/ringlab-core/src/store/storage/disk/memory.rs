@@ -53,6 +53,10 @@ impl Disk for MemoryDisk {
         read.ok_or_else(|| DiskError::PastEnd { name: name.into() })
     }
 
+    fn try_read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> bool {
+        self.read(name, offset, bytes).is_ok()
+    }
+
     fn length(&self, name: &str) -> Result<u64, DiskError> {
         Ok(self.file(name)?.len() as u64)
     }

@@ -73,8 +73,7 @@ impl Cache {
             return Ok(cached.bytes.clone());
         }
         let block = table.read_block(disk, index)?;
-        self.insert(table, index, block.clone());
-        self.shrink(bytes_max);
+        self.insert(table, index, block.clone(), bytes_max);
         Ok(block)
     }
 
@@ -109,10 +108,15 @@ impl Cache {
         }
     }
 
-    fn insert(&mut self, table: &Table, index: usize, block: Arc<[u8]>) {
+    /// Caches a block of `table`, and evicts others to stay within `bytes_max`.
+    pub(super) fn insert(&mut self, table: &Table, index: usize, block: Arc<[u8]>, bytes_max: u64) {
         let blocks = self.tables.entry(table.number()).or_default();
         if blocks.is_empty() {
             blocks.resize_with(table.blocks(), || None);
+        }
+        // Two direct gets may have read the block at the same time.
+        if blocks[index].is_some() {
+            return;
         }
         self.bytes += block.len() as u64;
         self.queue.push_back((table.number(), index));
@@ -121,5 +125,6 @@ impl Cache {
             offsets: OnceLock::new(),
             is_referenced: false.into(),
         });
+        self.shrink(bytes_max);
     }
 }

@@ -180,6 +180,14 @@ impl Table {
             .ok_or_else(|| self.corruption(index).into())
     }
 
+    /// Like [`Self::read_block`], but returns `None` if the read would wait for the device, or fails.
+    pub(super) fn try_read_block(&self, disk: &impl Disk, index: usize) -> Option<Arc<[u8]>> {
+        let Block { offset, bytes, .. } = self.blocks[index];
+        let mut block = vec![0; bytes as usize];
+        let is_read = disk.try_read(&self.name, offset, &mut block);
+        is_read.then(|| payload(self.number, offset, &block).map(Arc::from))?
+    }
+
     /// Reads the block at `offset`, and returns whether it passes its checks.
     pub(super) fn is_block_intact(&self, disk: &impl Disk, offset: u64) -> Result<bool, DiskError> {
         let Ok(index) = self
@@ -285,7 +293,8 @@ fn entry_at(block: &[u8], offset: usize) -> Result<Entry, Malformed> {
     Ok((key_end - key..key_end, end - value..end))
 }
 
-fn find_in(block: &[u8], target: &[u8]) -> Result<Option<Range<usize>>, Malformed> {
+/// Returns where the record of the key `target` is in `block`.
+pub(super) fn find_in(block: &[u8], target: &[u8]) -> Result<Option<Range<usize>>, Malformed> {
     let mut offset = 0;
     while offset < block.len() {
         let (key, value) = entry_at(block, offset)?;
@@ -358,15 +367,17 @@ fn read_part(
     };
     let mut bytes = vec![0; length];
     read_with_retries(disk, name, range.start, &mut bytes)?;
-    let address = Address {
-        file: file_number(number),
-        offset: range.start,
-    };
-    let payload_len = unseal(address, &bytes).map(<[u8]>::len);
+    let payload_len = payload(number, range.start, &bytes).map(<[u8]>::len);
     Ok(payload_len.map(|length| {
         bytes.truncate(length);
         bytes
     }))
+}
+
+/// Strips the checksum from what was read at `offset` of table `number`, unless it does not match.
+fn payload(number: u64, offset: u64, bytes: &[u8]) -> Option<&[u8]> {
+    let file = file_number(number);
+    unseal(Address { file, offset }, bytes)
 }
 
 struct Footer {
