@@ -9,6 +9,8 @@
 use std::collections::BTreeMap;
 use std::mem::take;
 
+use smallvec::{SmallVec, smallvec};
+
 use super::scan::{Presentation, SLICE_BYTES, check_coverage, intact_tokens};
 use super::{ApiResult, Code, Page, Scan};
 use crate::ring::NodeId;
@@ -35,14 +37,14 @@ pub struct OrderedPlan<'a> {
     /// The tokens that each node has answered for.
     answered: SortedMap<NodeId, RangeSet>,
     /// The page's keys, in byte order.
-    candidates: BTreeMap<Vec<u8>, Candidate>,
+    candidates: BTreeMap<SmallVec<[u8; 24]>, Candidate>,
 }
 
 #[derive(Debug)]
 struct Candidate {
     key: Key,
     record: Siblings,
-    reporters: Vec<NodeId>,
+    reporters: SmallVec<[NodeId; 4]>,
 }
 
 /// A request to one node. It is part of the protocol between processes, so its encoding is frozen.
@@ -113,14 +115,18 @@ impl<'a> OrderedPlan<'a> {
             self.stop_at(boundary);
         }
         for (key, record) in slice.records {
-            let candidate = self.candidates.entry(key.bytes().to_vec());
-            let candidate = candidate.or_insert_with(|| Candidate {
-                key,
-                record: Siblings::default(),
-                reporters: Vec::new(),
-            });
-            candidate.record.join(&record);
-            candidate.reporters.push(node);
+            if let Some(candidate) = self.candidates.get_mut(key.bytes()) {
+                candidate.record.join(&record);
+                candidate.reporters.push(node);
+            } else {
+                let (bytes, reporters) = (key.bytes().into(), smallvec![node]);
+                let candidate = Candidate {
+                    key,
+                    record,
+                    reporters,
+                };
+                self.candidates.insert(bytes, candidate);
+            }
         }
     }
 

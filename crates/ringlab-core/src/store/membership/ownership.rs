@@ -1,5 +1,6 @@
 //! Computes the ranges that a node owns, and keeps its stored data in line with them.
 
+use crate::ring::hash::Token;
 use crate::ring::{NodeId, Replication, Ring, TokenRange};
 use crate::sorted::SortedMap;
 use crate::store::model::pair::Key;
@@ -143,6 +144,12 @@ impl MembershipState {
 /// ```
 #[must_use]
 pub fn held_ranges(ring: &Ring, replication: Replication) -> SortedMap<NodeId, RangeSet> {
+    // Each page of a listing calls this, and the usual cluster has every key on every node.
+    if ring.storage_nodes() <= replication.replica_count() {
+        let nodes = ring.preference_list(Token(0), replication);
+        let everything = |&node| (node, RangeSet::default().complement());
+        return nodes.iter().map(everything).collect();
+    }
     let mut held = SortedMap::<NodeId, Vec<TokenRange>>::new();
     for (range, _) in ring.ranges() {
         for &node in &*ring.preference_list(range.to, replication) {
@@ -156,9 +163,6 @@ pub fn held_ranges(ring: &Ring, replication: Replication) -> SortedMap<NodeId, R
 
 /// Returns the ranges that a node replicates under `placement`.
 pub(crate) fn owned_ranges(id: NodeId, placement: &Placement) -> RangeSet {
-    if placement.is_fully_replicated() && placement.ring.virtual_nodes_of(id) > 0 {
-        return RangeSet::default().complement();
-    }
     let mut held = held_ranges(&placement.ring, placement.sizes.replication);
     held.remove(&id).unwrap_or_default()
 }
