@@ -20,7 +20,7 @@ pub mod api {
 pub mod backup {
     pub use crate::store::backup::{
         Admission, Kind, Limits, Line, Reader, Record, RepeatedKeys, Stored, at_line, header,
-        record, trailer,
+        trailer, write_record,
     };
 }
 

@@ -62,31 +62,31 @@ pub fn trailer(keys: u64) -> Vec<u8> {
     line(&Trailer { end: true, keys })
 }
 
-/// Formats a key's line, unless an import would refuse it.
-pub fn record(entry: &Entry) -> ApiResult<Vec<u8>> {
-    format_record(
-        entry,
-        &Record::of(&entry.key, &entry.objects).with_checksum(),
-    )
+/// Appends a key's line to `out`. Fails if an import would refuse that line.
+pub fn write_record(entry: &Entry, out: &mut Vec<u8>) -> ApiResult<()> {
+    let record = Record::of(&entry.key, &entry.objects).with_checksum();
+    write_checked(entry, &record, out)
 }
 
-/// Like [`record`], for a browser's saved store. That has no checksums, because pages of earlier
+/// Returns a line like that of [`write_record`], for a browser's saved store. That has no checksums, because pages of earlier
 /// releases share it.
 pub(crate) fn saved_record(entry: &Entry) -> ApiResult<Vec<u8>> {
-    format_record(entry, &Record::of(&entry.key, &entry.objects))
+    let mut line = Vec::new();
+    write_checked(entry, &Record::of(&entry.key, &entry.objects), &mut line)?;
+    Ok(line)
 }
 
-fn format_record(entry: &Entry, record: &Record<'_>) -> ApiResult<Vec<u8>> {
-    let mut line = Vec::new();
-    record.write_line(&mut line);
+fn write_checked(entry: &Entry, record: &Record<'_>, out: &mut Vec<u8>) -> ApiResult<()> {
+    let start = out.len();
+    record.write_line(out);
     let problem = if check_key(&entry.key).is_err() {
         format!("an import takes keys of 1 to {KEY_BYTES_MAX} bytes; rename it with its own client")
     } else if !entry.objects.iter().all(Object::has_printable_type) {
         "its content type is not printable ASCII; write it again".to_owned()
-    } else if line.len() > LINE_BYTES_MAX {
+    } else if out.len() - start > LINE_BYTES_MAX {
         format!("its siblings exceed the {LINE_BYTES_MAX} bytes of a line; merge them")
     } else {
-        return Ok(line);
+        return Ok(());
     };
     Err(Code::Conflict.error(format!(
         "cannot export the {}-byte key \"{:.200}\": {problem}, or choose a prefix that excludes it",

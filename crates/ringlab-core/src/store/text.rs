@@ -2,6 +2,8 @@
 //!
 //! This module is public only for the server. It is not part of the stable API.
 
+use std::borrow::Cow;
+
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
@@ -33,7 +35,7 @@ pub fn decode_value(text: &str) -> ApiResult<Bytes> {
 /// Encodes a key so that it can be appended to `/v1/keys/`.
 #[must_use]
 pub fn encode_key(key: &[u8]) -> String {
-    let text = percent_encode(key, ESCAPED).to_string();
+    let text = Cow::from(percent_encode(key, ESCAPED)).into_owned();
     // Clients resolve dot segments, even escaped ones, so such a key has to be a single segment.
     let is_dots = |segment: &str| matches!(segment, "." | "..");
     if is_dots(&text) {

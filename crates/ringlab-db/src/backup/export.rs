@@ -1,7 +1,7 @@
 //! Turns the pages of a scan into the lines of a backup.
 
 use ringlab_core::internal::api::{Entry, Object, Scan};
-use ringlab_core::internal::backup::{header, record, trailer};
+use ringlab_core::internal::backup::{header, trailer, write_record};
 
 use super::with_retries;
 use crate::api_error::ApiResult;
@@ -52,7 +52,7 @@ impl Export {
             false => header(backend.estimated_keys()),
         };
         for entry in page.entries {
-            lines.extend(record(&entry)?);
+            write_record(&entry, &mut lines)?;
             self.keys += 1;
         }
         self.has_started = true;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io::{BufWriter, Write};
 use std::path::Path;
 
-use ringlab_core::internal::backup::{header, record, trailer};
+use ringlab_core::internal::backup::{header, trailer, write_record};
 use ringlab_core::internal::offline::{Conflict, Coverage, OfflineScan, Source};
 
 use super::files::ReadOnlyFiles;
@@ -44,8 +44,9 @@ pub fn export_for_command(
         if !key.bytes().starts_with(&options.prefix) {
             continue;
         }
-        match entry.and_then(|entry| record(&entry)) {
-            Ok(line) => {
+        let mut line = Vec::new();
+        match entry.and_then(|entry| write_record(&entry, &mut line)) {
+            Ok(()) => {
                 out.write_all(&line)?;
                 keys += 1;
                 progress(keys);

@@ -36,7 +36,7 @@ impl Export {
         self.has_more = self.scan.advance(&page);
         let mut records = Vec::new();
         for entry in &page.entries {
-            records.extend(backup::record(entry)?);
+            backup::write_record(entry, &mut records)?;
             self.keys += 1;
         }
         Ok(Some(text(records)))

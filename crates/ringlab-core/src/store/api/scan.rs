@@ -1,12 +1,11 @@
 //! Scans a cluster's keys in token order. Every node reads a slice of its ranges from the cursor on,
 //! and the page is the merge of those slices up to the end of the shortest.
 
-use std::collections::BTreeMap;
-
 use super::reply::quote;
 use super::{ApiError, ApiResult, Code, Content, Deployment, Entry, Object, Page, Remedy, Scan};
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, TokenRange};
+use crate::sorted;
 use crate::store::model::pair::Key;
 use crate::store::model::settings::Merge;
 use crate::store::model::version::Siblings;
@@ -100,12 +99,17 @@ impl<'a> ScanPlan<'a> {
         let tokens = self.remaining.difference(&unread);
         let complete = slices.iter().map(|slice| slice.complete.clone());
         check_coverage(&tokens, self.needed, complete)?;
-        let mut records = BTreeMap::<Key, Siblings>::new();
-        for (key, record) in slices.into_iter().flat_map(|slice| slice.records) {
-            if next.is_none_or(|next| key.token() < next) {
-                records.entry(key).or_default().join(&record);
+        let mut records = Vec::from_iter(slices.into_iter().flat_map(|slice| slice.records));
+        records.retain(|(key, _)| next.is_none_or(|next| key.token() < next));
+        // Each slice is sorted already, so this only merges them.
+        sorted::sort_by(&mut records, |left, right| left.0.cmp(&right.0));
+        records.dedup_by(|(key, record), (kept_key, kept)| {
+            let is_copy = key == kept_key;
+            if is_copy {
+                kept.join(record);
             }
-        }
+            is_copy
+        });
         let mut entries = Vec::new();
         let mut last_token = None;
         for (key, record) in records {
