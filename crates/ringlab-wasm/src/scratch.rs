@@ -52,7 +52,7 @@ pub(crate) fn token(len: usize) -> Token {
 }
 
 /// Calls `f` with the first `len` bytes of the buffer.
-#[cfg(any(feature = "placement", feature = "store"))]
+#[cfg(feature = "placement")]
 #[inline]
 pub(crate) fn with_bytes<R>(len: usize, f: impl FnOnce(&[u8]) -> R) -> R {
     SCRATCH.with_borrow(|scratch| f(&scratch.0[..len]))

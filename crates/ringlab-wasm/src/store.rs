@@ -1,14 +1,14 @@
 //! Bindings for [`ringlab_core::Cluster`], which the entry `ringlab/store` wraps.
 //!
 //! The package has checked the arguments' types. Reading or building a JavaScript object from here is
-//! slow, so each option is a parameter, a key's values stay in memory for the package to decode, and
-//! listings go to a [`Reply`] piece by piece.
+//! slow, so each option is a parameter, and the strings and bytes of keys and values pass through the
+//! module's memory.
 
+mod arguments;
 mod backup;
 mod headroom;
-mod plain;
 mod reply;
-mod versions;
+mod results;
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -21,6 +21,7 @@ use ringlab_core::kv::{
 use ringlab_core::{Cluster, Node, kv};
 use wasm_bindgen::prelude::*;
 
+pub use self::arguments::reserve_arguments;
 pub use self::backup::{Export, Import};
 pub use self::reply::Reply;
 use self::reply::{failure, object, unix_millis};
@@ -123,81 +124,83 @@ impl Store {
         Ok(())
     }
 
-    /// Reads a key's values, and returns their address.
-    pub fn read(&mut self, key: &[u8], r: Option<f64>) -> Result<usize, JsValue> {
+    /// Reads a key. Returns the address of its record.
+    ///
+    /// In this method and the next four, the parameters of the type `usize` are the lengths of arguments
+    /// in the [buffer](reserve_arguments).
+    pub fn read(&mut self, key: usize, r: Option<f64>) -> Result<usize, JsValue> {
         let options = ReadOptions::new().set(r.map(count), ReadOptions::r);
-        Ok(versions::found(
-            &self.0.read_with(key, options).map_err(failure)?,
-        ))
+        let found = arguments::with([key], |[key]| self.0.read_record(key, &options));
+        results::write(|out| out.found(&found?))
     }
 
     /// Like [`Self::read`], for a watch.
     #[wasm_bindgen(js_name = readWatched)]
-    pub fn read_watched(&mut self, key: &[u8]) -> Result<usize, JsValue> {
-        Ok(versions::found(&self.0.read_watched(key).map_err(failure)?))
+    pub fn read_watched(&mut self, key: usize) -> Result<usize, JsValue> {
+        let found = arguments::with([key], |[key]| self.0.read_watched(key));
+        results::write(|out| out.found(&found?))
     }
 
-    /// Stores a value, or without one deletes the key. Returns the address of the result.
+    /// Stores a value, or without a content type deletes the key. Returns the address of its record.
     pub fn write(
         &mut self,
-        key: &[u8],
-        value: Option<Vec<u8>>,
-        content_type: Option<String>,
+        key: usize,
+        value: usize,
+        content_type: usize,
+        context: usize,
+        if_match: usize,
+        if_absent: bool,
         ttl: Option<u32>,
         expires_at: Option<f64>,
-        context: Option<String>,
-        if_match: Option<String>,
-        if_absent: bool,
         r: Option<f64>,
         w: Option<f64>,
     ) -> Result<usize, JsValue> {
-        let condition = match if_match {
-            Some(etag) if etag == "*" => Some(Condition::Exists),
-            Some(etag) => Some(Condition::Matches(etag)),
-            None => if_absent.then_some(Condition::Absent),
-        };
-        let options = WriteOptions::new()
-            .set(content_type, WriteOptions::content_type)
-            .set(ttl.map(seconds), WriteOptions::ttl)
-            .set(expires_at.map(system_time), WriteOptions::expires_at)
-            .set(context, WriteOptions::context)
-            .set(condition, WriteOptions::condition)
-            .set(r.map(count), WriteOptions::r)
-            .set(w.map(count), WriteOptions::w);
         headroom::reserve();
-        let written = match value {
-            Some(value) => self.0.put_with(key, value, options),
-            None => self.0.delete_with(key, options),
-        };
-        Ok(versions::written(&written.map_err(failure)?))
+        let lengths = [key, value, content_type, context, if_match];
+        let written = arguments::with(lengths, |[key, value, content_type, context, if_match]| {
+            let condition = match if_match {
+                b"" => if_absent.then_some(Condition::Absent),
+                b"*" => Some(Condition::Exists),
+                etag => arguments::text(etag).map(Condition::Matches),
+            };
+            let options = WriteOptions::new()
+                .set(arguments::text(content_type), WriteOptions::content_type)
+                .set(ttl.map(seconds), WriteOptions::ttl)
+                .set(expires_at.map(system_time), WriteOptions::expires_at)
+                .set(arguments::text(context), WriteOptions::context)
+                .set(condition, WriteOptions::condition)
+                .set(r.map(count), WriteOptions::r)
+                .set(w.map(count), WriteOptions::w);
+            let value = (!content_type.is_empty()).then_some(value);
+            self.0.write_record(key, value, options)
+        });
+        results::write(|out| written.map(|record| out.written(record.as_ref())))
     }
 
-    /// Adds to a counter, and returns `{ count, expiresAt }`.
+    /// Adds to a counter. Returns the address of the count.
     pub fn increment(
         &mut self,
-        key: &[u8],
+        key: usize,
         by: f64,
         ttl: Option<u32>,
         r: Option<f64>,
         w: Option<f64>,
-    ) -> Result<JsValue, JsValue> {
+    ) -> Result<usize, JsValue> {
         let options = IncrementOptions::new()
             .set(ttl.map(seconds), IncrementOptions::ttl)
             .set(r.map(count), IncrementOptions::r)
             .set(w.map(count), IncrementOptions::w);
         headroom::reserve();
-        let sum = self.0.increment_with(key, by as i64, options);
-        let sum = sum.map_err(failure)?;
-        Ok(object([
-            ("count", (sum.value as f64).into()),
-            ("expiresAt", sum.expires_at.map(unix_millis).into()),
-        ]))
+        let sum = arguments::with([key], |[key]| {
+            self.0.increment_with(key, by as i64, options)
+        });
+        results::write(|out| sum.map(|sum| out.count(sum)))
     }
 
     /// Gives a value a new lifetime, and returns its deadline unless the key is missing.
     pub fn touch(
         &mut self,
-        key: &[u8],
+        key: usize,
         ttl: u32,
         r: Option<f64>,
         w: Option<f64>,
@@ -205,18 +208,13 @@ impl Store {
         let options = TouchOptions::new()
             .set(r.map(count), TouchOptions::r)
             .set(w.map(count), TouchOptions::w);
-        let deadline = self.0.touch_with(key, seconds(ttl), options);
+        let deadline =
+            arguments::with([key], |[key]| self.0.touch_with(key, seconds(ttl), options));
         Ok(deadline.map_err(failure)?.map(unix_millis))
     }
 
-    /// Lists all keys with a prefix.
-    pub fn list(&self, prefix: &[u8], reply: &Reply) -> Result<(), JsValue> {
-        let keys = self.0.list(prefix).map_err(failure)?;
-        keys.iter().for_each(|key| reply.key(key));
-        Ok(())
-    }
-
-    /// Lists one page, and returns the cursor of the next. A key's values precede it.
+    /// Lists one page. Returns the address of its keys, each followed by its record if `with_values`. The
+    /// last key is the cursor of the next page, and is empty if there is none.
     pub fn page(
         &self,
         prefix: &[u8],
@@ -227,8 +225,7 @@ impl Store {
         cursor: Option<String>,
         r: Option<f64>,
         with_values: bool,
-        reply: &Reply,
-    ) -> Result<Option<String>, JsValue> {
+    ) -> Result<usize, JsValue> {
         let options = ListOptions::new()
             .prefix(prefix)
             .limit(limit)
@@ -237,14 +234,18 @@ impl Store {
             .set(reverse.then_some(()), |options, ()| options.reverse())
             .set(cursor, ListOptions::cursor)
             .set(r.map(count), ListOptions::r);
-        let page = self.0.list_page(options).map_err(failure)?;
-        for entry in page.entries {
-            if with_values {
-                reply.versions(versions::found(&entry.versions));
-            }
-            reply.key(&entry.key);
-        }
-        Ok(page.cursor)
+        results::write(|out| {
+            let cursor = self.0.visit_page(options, &mut |key, record| {
+                let before = out.len();
+                out.key(key);
+                if with_values {
+                    out.found(record)?;
+                }
+                Ok(out.len() - before)
+            })?;
+            out.key(cursor.unwrap_or_default().as_bytes());
+            Ok(())
+        })
     }
 
     /// Adds a node, and returns `{ keys, copies }`.
@@ -305,12 +306,11 @@ impl Store {
         strings(&self.0.replicas(key))
     }
 
-    /// Lists the keys in one node's storage.
+    /// Lists the keys in one node's storage. Returns their address.
     #[wasm_bindgen(js_name = keysOn)]
-    pub fn keys_on(&self, name: &str, reply: &Reply) -> Result<(), JsValue> {
-        let keys = self.0.keys_on(name).map_err(failure)?;
-        keys.iter().for_each(|key| reply.key(key));
-        Ok(())
+    pub fn keys_on(&self, name: &str) -> Result<usize, JsValue> {
+        let keys = self.0.keys_on(name);
+        results::write(|out| keys.map(|keys| keys.iter().for_each(|key| out.key(key))))
     }
 
     /// Returns `{ coordinator, replicas, fallbacks }` for the latest request, or `undefined`.

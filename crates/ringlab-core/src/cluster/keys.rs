@@ -1,17 +1,20 @@
 //! Reads, writes and lists keys, by the rules in [`api`].
 
+mod listing;
+
 use std::time::{Duration, SystemTime};
 
 use super::driver::CLUSTER_ID;
+use super::plain::Record;
 use super::{Cluster, Route};
 use crate::kv::{
-    Bytes, Code, Count, IncrementOptions, ListOptions, Page, ReadOptions, Result, TouchOptions,
-    Versions, WriteOptions, Written, system_time,
+    Bytes, Code, Count, Entry, IncrementOptions, ListOptions, Page, ReadOptions, Result,
+    TouchOptions, Versions, WriteOptions, Written, system_time,
 };
 use crate::ring::NodeId;
 use crate::store::api::{
-    self, ApiError, ApiResult, Content, Deployment, IndexRequest, IndexSlice, Listing, Operation,
-    OrderedPlan, Presentation, Quorum, Reply, Scan, ScanPlan, Slice, Update, Write, suggest_quorum,
+    self, ApiError, ApiResult, Deployment, Operation, Presentation, Quorum, Scan, Update,
+    suggest_quorum,
 };
 use crate::store::model::envelope;
 use crate::store::model::settings::Merge;
@@ -19,10 +22,6 @@ use crate::store::model::version::Siblings;
 use crate::store::protocol::{Command, Request};
 
 pub(super) const DEPLOYMENT: Deployment = Deployment::new(CLUSTER_ID, true);
-
-/// A listing in byte order looks up each of its keys. Once it has one for this many stored records, it
-/// will probably finish sooner by reading them all in sequence.
-const SCANNED_PER_LISTED: u64 = 64;
 
 /// # Keys
 impl Cluster {
@@ -33,7 +32,7 @@ impl Cluster {
     /// Fails like [`Self::read`], or with [`Code::Conflict`] if the key has siblings. Those arise
     /// only from writes with a context, and from quorums that need not overlap.
     pub fn get(&mut self, key: impl AsRef<[u8]>) -> Result<Option<Bytes>> {
-        self.read(key)?.value()
+        self.read_record(key.as_ref(), &ReadOptions::new())?.value()
     }
 
     /// Returns all of a key's values with their metadata, and what a later write needs to replace
@@ -52,18 +51,7 @@ impl Cluster {
     ///
     /// Fails like [`Self::read`], or if R is out of range.
     pub fn read_with(&mut self, key: impl AsRef<[u8]>, options: ReadOptions) -> Result<Versions> {
-        Ok(self.execute(options.into_operation(key.as_ref()))?.into())
-    }
-
-    /// Reads a key for a watch, which must never see an older state than it has seen before. This
-    /// leaves [`Self::last_route`] as it is.
-    #[doc(hidden)]
-    pub fn read_watched(&mut self, key: &[u8]) -> Result<Versions> {
-        let request = DEPLOYMENT.watch_request(key, self.placement.sizes)?;
-        let last = (self.route.clone(), self.has_route);
-        let record = self.request(request);
-        (self.route, self.has_route) = last;
-        Ok(Reply::from(DEPLOYMENT.versions(key, &record?)?).into())
+        self.read_record(key.as_ref(), &options)?.to_versions()
     }
 
     /// Stores a value in place of whatever the key holds.
@@ -87,8 +75,8 @@ impl Cluster {
         value: impl AsRef<[u8]>,
         options: WriteOptions,
     ) -> Result<Written> {
-        let operation = options.into_operation(key.as_ref(), Some(value.as_ref()));
-        Ok(self.execute(operation)?.into())
+        self.write_record(key.as_ref(), Some(value.as_ref()), options)
+            .map(written)
     }
 
     /// Deletes a key. It is no error if the key is missing.
@@ -106,8 +94,7 @@ impl Cluster {
     ///
     /// Fails like [`Self::put_with`]. An expiry or a content type is invalid here.
     pub fn delete_with(&mut self, key: impl AsRef<[u8]>, options: WriteOptions) -> Result<Written> {
-        let operation = options.into_operation(key.as_ref(), None);
-        Ok(self.execute(operation)?.into())
+        self.write_record(key.as_ref(), None, options).map(written)
     }
 
     /// Returns all keys that start with `prefix`, in byte order.
@@ -117,20 +104,13 @@ impl Cluster {
     /// Fails if some part of the ring has fewer than R running replicas.
     pub fn list(&self, prefix: impl AsRef<[u8]>) -> Result<Vec<Bytes>> {
         let mut keys = Vec::new();
-        let mut cursor = None;
-        let stored = self.driver.nodes().values().map(|node| node.load().keys);
-        let stored = stored.sum::<u64>();
-        loop {
-            if keys.len() as u64 * SCANNED_PER_LISTED > stored {
-                return Ok(self.scan_all_keys(prefix.as_ref())?);
-            }
-            let page = self.fill(ListOptions::key_listing(prefix.as_ref(), cursor)?)?;
-            keys.extend(page.entries.into_iter().map(|entry| entry.key));
-            cursor = page.cursor;
-            if cursor.is_none() {
-                return Ok(keys);
-            }
-        }
+        let scan = Scan::new(prefix.as_ref().to_vec(), Quorum::default());
+        self.visit_listing(&scan, &mut |key, _| {
+            keys.push(Bytes::copy_from_slice(key));
+            // No number of bytes ends this listing.
+            Ok(0)
+        })?;
+        Ok(keys)
     }
 
     /// Returns one page of keys with their values. [`ListOptions`] has an example.
@@ -139,7 +119,14 @@ impl Cluster {
     ///
     /// Fails like [`Self::list`], or if an option is invalid.
     pub fn list_page(&self, options: ListOptions) -> Result<Page> {
-        Ok(self.fill(options.into_listing()?)?)
+        let mut entries = Vec::new();
+        let cursor = self.visit_page(options, &mut |key, record| {
+            let (key, versions) = (Bytes::copy_from_slice(key), record.to_versions()?);
+            let bytes = key.len() + versions.context.len() + record.siblings.bytes() as usize;
+            entries.push(Entry { key, versions });
+            Ok(bytes)
+        })?;
+        Ok(Page { entries, cursor })
     }
 
     /// Adds `by` to a counter, and returns the sum. A counter is stored as a decimal integer, a
@@ -221,16 +208,6 @@ impl Cluster {
         }
     }
 
-    fn execute(&mut self, operation: ApiResult<Operation>) -> ApiResult<Reply> {
-        self.has_route = false;
-        let operation = operation?;
-        let reply = match &operation {
-            Operation::Read(key, quorum) => self.fetch(key, *quorum).map(Reply::from),
-            Operation::Write(write) => self.store(write).map(Reply::from),
-        };
-        reply.map_err(|error| self.advise(error, &operation))
-    }
-
     /// Adds the options with which a failed `operation` would find its quorum.
     pub(super) fn advise(&self, error: ApiError, operation: &Operation) -> ApiError {
         let is_running = |id| self.driver.nodes().contains_key(&id);
@@ -241,22 +218,27 @@ impl Cluster {
     /// can find a failed write that the read has missed.
     fn run_update(&mut self, mut update: Update) -> ApiResult<Update> {
         while let Some(operation) = update.operation() {
+            // An update uses no contexts, which take long to encode.
             match operation {
-                Operation::Read(key, quorum) => update.on_read(&self.fetch(key, *quorum)?)?,
-                Operation::Write(write) => update.on_write(self.store(write))?,
+                Operation::Read(key, quorum) => {
+                    let record = self.request(DEPLOYMENT.read_request(key, *quorum)?)?;
+                    update.on_read(&api::Versions::without_context(&record)?)?;
+                }
+                Operation::Write(write) => {
+                    let request = DEPLOYMENT.write_request(write);
+                    let record = request.and_then(|request| self.write(request));
+                    let written = record.map(|record| api::Written::deadline_only(write, &record));
+                    update.on_write(written)?;
+                }
             }
         }
         Ok(update)
     }
 
+    #[cfg(feature = "serde")]
     pub(super) fn fetch(&mut self, key: &[u8], quorum: Quorum) -> ApiResult<api::Versions> {
         let record = self.request(DEPLOYMENT.read_request(key, quorum)?)?;
         DEPLOYMENT.versions(key, &record)
-    }
-
-    pub(super) fn store(&mut self, write: &Write) -> ApiResult<api::Written> {
-        let record = self.write(DEPLOYMENT.write_request(write)?)?;
-        Ok(DEPLOYMENT.written(write, &record))
     }
 
     /// Carries out a put or a delete, and returns the key's record.
@@ -281,69 +263,14 @@ impl Cluster {
         record
     }
 
-    fn fill(&self, mut listing: Listing) -> ApiResult<Page> {
-        let members = Vec::from_iter(self.placement.ring.nodes().map(|node| node.id));
-        loop {
-            let page = self.scan(listing.scan());
-            if !listing.add(page.map_err(|error| self.explain(error, &members))?) {
-                return Ok(listing.into());
-            }
-        }
-    }
-
-    fn scan(&self, scan: &Scan) -> ApiResult<api::Page> {
-        let ask = |id, request: IndexRequest| -> ApiResult<Option<IndexSlice>> {
-            let node = self.driver.nodes().get(&id);
-            node.map_or(Ok(None), |node| request.read(node))
-        };
-        let mut plan = OrderedPlan::new(scan, self.version, &self.placement)?;
-        for (id, request) in plan.requests() {
-            if let Some(slice) = ask(id, request)? {
-                plan.add_slice(id, slice);
-            }
-        }
-        for (id, request) in plan.lookups() {
-            plan.add_lookup(id, ask(id, request)?);
-        }
-        plan.finish(self.presentation())
-    }
-
-    /// Finds the keys with `prefix` by reading every record in the order in which they are stored.
-    fn scan_all_keys(&self, prefix: &[u8]) -> ApiResult<Vec<Bytes>> {
-        let mut scan = Scan::new(prefix.to_vec(), Quorum::default());
-        let mut keys = Vec::new();
-        scan.content = Content::Keys;
-        self.scan_all(scan, &mut |entry| {
-            keys.push(Bytes::from(entry.key));
-            Ok(())
-        })?;
-        keys.sort_unstable();
-        Ok(keys)
-    }
-
-    /// Calls `visitor` on every entry of a scan, in the order of the ring.
-    pub(super) fn scan_all(
-        &self,
-        mut scan: Scan,
-        visitor: &mut dyn FnMut(api::Entry) -> ApiResult<()>,
-    ) -> ApiResult<()> {
-        loop {
-            let page = self.scan_stored(&scan)?;
-            let has_more = scan.advance(&page);
-            page.entries.into_iter().try_for_each(&mut *visitor)?;
-            if !has_more {
-                return Ok(());
-            }
-        }
-    }
-
     /// Reads the next page of a scan, in the order of the ring.
+    #[cfg(feature = "serde")]
     pub(super) fn scan_stored(&self, scan: &Scan) -> ApiResult<api::Page> {
-        let plan = ScanPlan::new(scan, &self.placement)?;
+        let plan = api::ScanPlan::new(scan, &self.placement)?;
         let mut slices = Vec::new();
         for (id, tokens) in plan.sources() {
             if let Some(node) = self.driver.nodes().get(&id) {
-                slices.extend(Slice::read(
+                slices.extend(api::Slice::read(
                     node,
                     self.version,
                     &self.placement,
@@ -378,4 +305,10 @@ impl Cluster {
         };
         error.code.error(message).uncertain_if(error.may_be_stored)
     }
+}
+
+/// Converts the result of [`Cluster::write_record`].
+fn written(record: Option<Record>) -> Written {
+    let (context, etag) = (None, None);
+    record.map_or(Written { context, etag }, |record| record.to_written())
 }

@@ -1,45 +1,49 @@
-//! Reads and writes without options, for the npm package. Building the results in [`kv`](crate::kv) takes a
-//! dozen allocations, which is longer than the request itself, so these return the record instead. They are
-//! not part of the stable API.
+//! Reads and writes that return the key's record. The methods in [`keys`](super::keys) build their results
+//! from it, and the npm package copies it straight to JavaScript. They are not part of the stable API.
 
 use super::Cluster;
 use super::keys::DEPLOYMENT;
-use crate::kv::{ReadOptions, Result, Versions, WriteOptions};
+use crate::kv::results::only_value;
+use crate::kv::{Bytes, ReadOptions, Result, Versions, WriteOptions, Written};
 use crate::ring::hash::Token;
-use crate::store::Request;
-use crate::store::api::{self, ApiResult, Operation, Quorum, Reply, check_key};
+use crate::store::api::{self, Object, Operation, check_key};
 use crate::store::model::envelope;
-use crate::store::model::pair::{Key, Value};
 use crate::store::model::version::Siblings;
 
 /// The record that a read has found or a write has left.
 #[derive(Debug)]
 pub struct Record {
-    token: Token,
-    siblings: Siblings,
+    pub(super) token: Token,
+    pub(super) siblings: Siblings,
 }
 
 impl Record {
-    /// Returns the content type, the bytes and the deadline, if there is exactly one readable value.
-    #[must_use]
-    pub fn only_value(&self) -> Option<(&str, &[u8], Option<u64>)> {
-        let mut values = self.siblings.values();
-        let value = values.next()?;
-        if values.next().is_some() {
-            return None;
+    /// Calls `visitor` with the content type, the bytes and the deadline of each distinct value.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a value cannot be decoded.
+    pub fn visit_values(&self, mut visitor: impl FnMut(&str, &[u8], Option<u64>)) -> Result<()> {
+        // A value without siblings has no duplicates to merge, and so needs no `Object`.
+        if let [version] = self.siblings.versions()
+            && let Some(value) = &version.value
+            && let Some((content_type, bytes)) = envelope::decode(value.bytes())
+        {
+            visitor(
+                envelope::or_default(content_type),
+                bytes,
+                value.expires_at(),
+            );
+            return Ok(());
         }
-        let (content_type, bytes) = envelope::decode(value.bytes())?;
-        Some((
-            envelope::or_default(content_type),
-            bytes,
-            value.expires_at(),
-        ))
-    }
-
-    /// Returns whether the key is missing.
-    #[must_use]
-    pub fn is_missing(&self) -> bool {
-        self.siblings.values().next().is_none()
+        for object in Object::decode_all(self.siblings.values())? {
+            visitor(
+                object.content_type_or_default(),
+                &object.bytes,
+                object.expires_at,
+            );
+        }
+        Ok(())
     }
 
     /// Appends the context.
@@ -49,84 +53,77 @@ impl Record {
 
     /// Appends the entity tag with its quotes, if there is one.
     pub fn append_etag(&self, out: &mut Vec<u8>) {
-        if let Some(etag) = self.siblings.etag() {
-            out.push(b'"');
-            out.extend_from_slice(&etag.digits());
-            out.push(b'"');
-        }
+        out.extend_from_slice(
+            self.siblings
+                .etag()
+                .map(api::quoted)
+                .as_slice()
+                .as_flattened(),
+        );
     }
 
-    /// Converts the record of `key` to the result of [`Cluster::read`].
-    ///
-    /// # Errors
-    ///
-    /// Fails if a value cannot be decoded.
-    pub fn to_versions(&self, key: &[u8]) -> Result<Versions> {
-        Ok(Reply::from(DEPLOYMENT.versions(key, &self.siblings)?).into())
+    pub(super) fn value(&self) -> Result<Option<Bytes>> {
+        only_value(&self.siblings)
+    }
+
+    pub(super) fn to_versions(&self) -> Result<Versions> {
+        let objects = Object::decode_all(self.siblings.values())?;
+        let Written { context, etag } = self.to_written();
+        Ok(Versions::new(objects, context, etag))
+    }
+
+    pub(super) fn to_written(&self) -> Written {
+        Written {
+            context: Some(DEPLOYMENT.encode_context(self.token, &self.siblings)),
+            etag: self.siblings.etag().map(api::quoted_text),
+        }
     }
 }
 
 #[doc(hidden)]
 impl Cluster {
-    /// Like [`Self::read`].
-    pub fn read_plain(&mut self, key: &[u8]) -> Result<Record> {
+    /// Like [`Self::read_with`].
+    pub fn read_record(&mut self, key: &[u8], options: &ReadOptions) -> Result<Record> {
         self.has_route = false;
         check_key(key)?;
-        let request = DEPLOYMENT.read_request(key, Quorum::default())?;
+        let quorum = options.quorum()?;
+        let request = DEPLOYMENT.read_request(key, quorum)?;
         let token = request.command().key().token();
-        let siblings = self.request(request);
-        let operation = || ReadOptions::new().into_operation(key);
-        self.to_record(token, siblings, operation)
-    }
-
-    /// Like [`Self::put_with`] with only a content type, or without a `value` like [`Self::delete`]. Returns
-    /// `None` if siblings remain.
-    pub fn write_plain(
-        &mut self,
-        key: &[u8],
-        value: Option<(&str, &[u8])>,
-    ) -> Result<Option<Record>> {
-        self.has_route = false;
-        let operation = || match value {
-            Some((kind, bytes)) => WriteOptions::new()
-                .content_type(kind)
-                .into_operation(key, Some(bytes)),
-            None => WriteOptions::new().into_operation(key, None),
-        };
-        let request = match plain_write(key, value) {
-            Some(request) => request,
-            // The longer way has the error.
-            None => DEPLOYMENT.request(&operation()?)?,
-        };
-        let token = request.command().key().token();
-        let siblings = self.write(request);
-        let record = self.to_record(token, siblings, operation)?;
-        Ok((!api::leaves_siblings(&record.siblings, value.is_some())).then_some(record))
-    }
-
-    fn to_record(
-        &self,
-        token: Token,
-        siblings: ApiResult<Siblings>,
-        operation: impl FnOnce() -> ApiResult<Operation>,
-    ) -> Result<Record> {
-        match siblings {
+        match self.request(request) {
             Ok(siblings) => Ok(Record { token, siblings }),
-            Err(error) => Err(self.advise(error, &operation()?).into()),
+            Err(error) => Err(self
+                .advise(error, &Operation::Read(key.to_vec(), quorum))
+                .into()),
         }
     }
-}
 
-/// Returns the request of a write, unless an argument is invalid.
-fn plain_write(key: &[u8], value: Option<(&str, &[u8])>) -> Option<Request> {
-    check_key(key).ok()?;
-    let key = Key::new(key).ok()?;
-    let Some((content_type, bytes)) = value else {
-        return Some(Request::delete(key).replacing());
-    };
-    if !api::is_printable(content_type) {
-        return None;
+    /// Reads a key for a watch, which must never see an older state than it has seen before. This
+    /// leaves [`Self::last_route`] as it is.
+    pub fn read_watched(&mut self, key: &[u8]) -> Result<Record> {
+        let request = DEPLOYMENT.watch_request(key, self.placement.sizes)?;
+        let token = request.command().key().token();
+        let last = (self.route.clone(), self.has_route);
+        let siblings = self.request(request);
+        (self.route, self.has_route) = last;
+        Ok(siblings.map(|siblings| Record { token, siblings })?)
     }
-    let stored = envelope::encode(content_type, bytes)?;
-    Some(Request::put(key, Value::new(&stored).ok()?).replacing())
+
+    /// Like [`Self::put_with`], or without a `value` like [`Self::delete_with`]. Returns `None` if siblings
+    /// remain.
+    pub fn write_record(
+        &mut self,
+        key: &[u8],
+        value: Option<&[u8]>,
+        options: WriteOptions,
+    ) -> Result<Option<Record>> {
+        self.has_route = false;
+        let operation = options.into_operation(key, value)?;
+        let request = DEPLOYMENT.request(&operation)?;
+        let token = request.command().key().token();
+        match self.write(request) {
+            Ok(siblings) if api::leaves_siblings(&siblings, value.is_some()) => Ok(None),
+            Ok(siblings) => Ok(Some(Record { token, siblings })),
+            Err(error) => Err(self.advise(error, &operation).into()),
+        }
+    }
 }

@@ -9,6 +9,7 @@ mod failed_writes;
 mod gc;
 #[cfg(feature = "serde")]
 mod lineage;
+mod listing;
 #[cfg(feature = "serde")]
 mod load;
 mod model;

@@ -103,7 +103,7 @@ impl Versions {
             .map_or(Condition::Absent, Condition::Matches)
     }
 
-    fn new(objects: Vec<Object>, context: Option<String>, etag: Option<String>) -> Self {
+    pub(crate) fn new(objects: Vec<Object>, context: Option<String>, etag: Option<String>) -> Self {
         let value = |object: Object| Value {
             content_type: object.content_type_or_default().to_owned(),
             expires_at: object.expires_at.and_then(system_time),

@@ -112,22 +112,21 @@ declare module '#wasm' {
   }
 
   type Maybe<T> = T | undefined;
+  export function reserveArguments(bytes: number): number;
   export class Store {
     constructor(
       names: string[], weights: Float64Array, zones: string[], settingNames: string[], settingValues: string[],
       virtualNodes: Maybe<number>, startMillis: Maybe<number>,
     );
-    /** This and the next two give an address for `decodeVersions`. */
-    read(key: Uint8Array, r: Maybe<number>): number;
-    readWatched(key: Uint8Array): number;
+    /** In this method and the next four, keys, values and strings are the lengths of what `reserveArguments` holds. */
+    read(key: number, r: Maybe<number>): number;
+    readWatched(key: number): number;
     write(
-      key: Uint8Array, value: Maybe<Uint8Array>, contentType: Maybe<string>, ttl: Maybe<number>, expiresAt: Maybe<number>,
-      context: Maybe<string>, ifMatch: Maybe<string>, ifAbsent: boolean, r: Maybe<number>, w: Maybe<number>,
+      key: number, value: number, contentType: number, context: number, ifMatch: number, ifAbsent: boolean,
+      ttl: Maybe<number>, expiresAt: Maybe<number>, r: Maybe<number>, w: Maybe<number>,
     ): number;
-    increment(key: Uint8Array, by: number, ttl: Maybe<number>, r: Maybe<number>, w: Maybe<number>): { count: number; expiresAt?: number };
-    touch(key: Uint8Array, ttl: number, r: Maybe<number>, w: Maybe<number>): Maybe<number>;
-    readPlain(key: number): number;
-    writePlain(key: number, contentType: number, value: number): number;
+    increment(key: number, by: number, ttl: Maybe<number>, r: Maybe<number>, w: Maybe<number>): number;
+    touch(key: number, ttl: number, r: Maybe<number>, w: Maybe<number>): Maybe<number>;
     copy(unixMillis: Maybe<number>): Store;
     free(): void;
     freeSome(): boolean;
@@ -135,11 +134,10 @@ declare module '#wasm' {
     load(text: Uint8Array, lengths: Uint32Array, seed: number, damage: Map<string, string>): void;
     trackChanges(): void;
     takeChanges(changes: Map<string, Maybe<string>>): void;
-    list(prefix: Uint8Array, reply: object): void;
     page(
       prefix: Uint8Array, start: Maybe<Uint8Array>, end: Maybe<Uint8Array>, reverse: boolean,
-      limit: number, cursor: Maybe<string>, r: Maybe<number>, withValues: boolean, reply: object,
-    ): Maybe<string>;
+      limit: number, cursor: Maybe<string>, r: Maybe<number>, withValues: boolean,
+    ): number;
     add(name: string, weight: number, zone: string): { keys: number; copies: number };
     remove(name: string): { keys: number; copies: number };
     lastMoves(limit: number, reply: object): void;
@@ -148,7 +146,7 @@ declare module '#wasm' {
     nodes(): import('./store.js').StoreNode[];
     virtualNodes(): number;
     replicas(key: Uint8Array): string[];
-    keysOn(name: string, reply: object): void;
+    keysOn(name: string): number;
     lastRoute(): import('./store.js').Route | undefined;
     now(): number;
     advance(millis: number): void;

@@ -9,13 +9,9 @@ use wasm_bindgen::prelude::*;
 
 #[wasm_bindgen]
 extern "C" {
-    /// Collects a listing. It must copy the bytes that it keeps, which are views of the module's memory.
+    /// Collects moves. It must copy the bytes that it keeps, which are views of the module's memory.
     pub type Reply;
 
-    #[wasm_bindgen(method, js_name = addVersions)]
-    pub(super) fn versions(this: &Reply, address: usize);
-    #[wasm_bindgen(method, js_name = addKey)]
-    pub(super) fn key(this: &Reply, key: &[u8]);
     #[wasm_bindgen(method, js_name = addMove)]
     pub(super) fn moved(
         this: &Reply,

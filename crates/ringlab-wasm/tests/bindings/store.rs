@@ -2,7 +2,7 @@
 
 use js_sys::Uint8Array;
 use js_sys::WebAssembly::Memory;
-use ringlab_wasm::store::Store;
+use ringlab_wasm::store::{Store, reserve_arguments};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_test::wasm_bindgen_test;
 
@@ -14,24 +14,45 @@ fn three_nodes() -> Store {
     Store::new(names, vec![1.0; 3], zones, vec![], vec![], None, None).unwrap()
 }
 
+fn memory(address: usize, length: usize) -> Uint8Array {
+    let buffer = wasm_bindgen::memory().unchecked_into::<Memory>().buffer();
+    Uint8Array::new_with_byte_offset_and_length(&buffer, address as u32, length as u32)
+}
+
+/// Writes arguments to the module's memory, as the package does.
+fn pass(arguments: &[&[u8]]) {
+    let bytes = arguments.concat();
+    memory(reserve_arguments(bytes.len()), bytes.len()).copy_from(&bytes);
+}
+
 fn put(store: &mut Store, key: &[u8], value: &str, ttl: Option<u32>) -> Result<usize, JsValue> {
-    let value = Some(value.into());
-    store.write(key, value, None, ttl, None, None, None, false, None, None)
+    let content_type = b"text/plain";
+    pass(&[key, value.as_bytes(), content_type]);
+    store.write(
+        key.len(),
+        value.len(),
+        content_type.len(),
+        0,
+        0,
+        false,
+        ttl,
+        None,
+        None,
+        None,
+    )
 }
 
 /// Reads a key's first value from the module's memory, as the package does.
 fn get(store: &mut Store, key: &[u8]) -> Option<String> {
-    let start = store.read(key, None).unwrap() as u32;
-    let bytes = |offset: u32, length: u32| {
-        let mut copy = vec![0; length as usize];
-        let memory = wasm_bindgen::memory().unchecked_into::<Memory>().buffer();
-        Uint8Array::new_with_byte_offset_and_length(&memory, start + offset, length)
-            .copy_to(&mut copy);
+    pass(&[key]);
+    let start = store.read(key.len(), None).unwrap();
+    let bytes = |offset, length| {
+        let mut copy = vec![0; length];
+        memory(start + offset, length).copy_to(&mut copy);
         copy
     };
-    let word = |offset| u32::from_le_bytes(bytes(offset, 4).try_into().unwrap());
-    let value = 16 + word(4);
-    (word(0) > 0).then(|| String::from_utf8(bytes(value + 16, word(value + 12))).unwrap())
+    let word = |offset| u32::from_le_bytes(bytes(offset, 4).try_into().unwrap()) as usize;
+    (word(20) > 0).then(|| String::from_utf8(bytes(40, word(36))).unwrap())
 }
 
 #[wasm_bindgen_test]

@@ -153,7 +153,7 @@ impl Cluster {
         write.context = Some(self.fetch(&write.key, write.quorum)?.context);
         for object in objects {
             write.object = Some(object);
-            self.store(&write)?;
+            self.write(DEPLOYMENT.write_request(&write)?)?;
         }
         Ok(())
     }

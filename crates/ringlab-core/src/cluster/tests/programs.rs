@@ -192,7 +192,7 @@ impl Session {
                 self.last_read.extend(found.clone().map(|it| (key, it)));
                 show(found)
             }
-            Call::Watch(key) => show(cluster.read_watched(&[key])),
+            Call::Watch(key) => show(cluster.read_watched(&[key]).and_then(|it| it.to_versions())),
             Call::Write {
                 key,
                 value,

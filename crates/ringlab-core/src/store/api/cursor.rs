@@ -21,7 +21,7 @@ const BEGINNING: &str = "~";
 
 impl Scan {
     /// Returns the keys that an ordered scan has yet to list.
-    pub(super) fn range(&self) -> ApiResult<KeyRange> {
+    pub(crate) fn range(&self) -> ApiResult<KeyRange> {
         let mut range = KeyRange {
             start: self.prefix.clone(),
             end: prefix_end(&self.prefix),
@@ -61,7 +61,7 @@ impl Scan {
     }
 
     /// Returns the cursor of `position`, which must start with the prefix.
-    pub(super) fn cursor_at(&self, position: Option<&[u8]>, has_checksum: bool) -> String {
+    pub(crate) fn cursor_at(&self, position: Option<&[u8]>, has_checksum: bool) -> String {
         let rest = position.map(|position| URL_SAFE_NO_PAD.encode(&position[self.prefix.len()..]));
         let rest = rest.as_deref().unwrap_or(BEGINNING);
         if has_checksum {

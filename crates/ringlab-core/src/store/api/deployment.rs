@@ -108,41 +108,21 @@ impl Deployment {
     ///
     /// Fails if a value cannot be decoded.
     pub fn versions(self, key: &[u8], record: &Siblings) -> ApiResult<Versions> {
-        let objects = Object::decode_all(record.values())?;
         Ok(Versions {
-            newest: if objects.len() > 1 {
-                newest(record)?
-            } else {
-                None
-            },
-            objects,
-            context: self.encode_context(key, record),
-            etag: record.etag().map(|etag| etag.to_string()),
+            context: self.encode_context(token(key), record),
+            ..Versions::without_context(record)?
         })
     }
 
     /// Returns the result of a write that left `record`.
     #[must_use]
     pub fn written(self, write: &Write, record: &Siblings) -> Written {
-        let is_own = |value: &&Value| {
-            let stored = envelope::decode(value.bytes()).map(|(_, bytes)| bytes);
-            stored == write.object.as_ref().map(|object| &*object.bytes)
-        };
-        let expiring = record.values().filter(|value| value.expires_at().is_some());
-        let expires_at = expiring.filter(is_own).filter_map(Value::expires_at).max();
-        // A value that brought its deadline may have expired while it was written.
-        let expires_at = expires_at.or(write.object.as_ref().and_then(|object| object.expires_at));
-        if leaves_siblings(record, write.object.is_some()) {
-            return Written {
-                expires_at,
-                ..Written::default()
-            };
+        let mut written = Written::deadline_only(write, record);
+        if !leaves_siblings(record, write.object.is_some()) {
+            written.context = Some(self.encode_context(token(&write.key), record));
+            written.etag = record.etag().map(|etag| etag.to_string());
         }
-        Written {
-            context: Some(self.encode_context(&write.key, record)),
-            etag: record.etag().map(|etag| etag.to_string()),
-            expires_at,
-        }
+        written
     }
 
     /// Returns whether all nodes share a process, and so one sequencer.
@@ -151,8 +131,8 @@ impl Deployment {
         self.has_sequencer
     }
 
-    pub(super) fn encode_context(self, key: &[u8], record: &Siblings) -> String {
-        URL_SAFE_NO_PAD.encode(record.context().encode(self.context_scope(token(key))))
+    pub(crate) fn encode_context(self, key: Token, record: &Siblings) -> String {
+        URL_SAFE_NO_PAD.encode(record.context().encode(self.context_scope(key)))
     }
 
     /// Like [`Self::encode_context`], but appends the text to `out`.
@@ -179,6 +159,41 @@ impl Deployment {
     /// replace versions that the client never saw.
     const fn context_scope(self, key: Token) -> ClusterId {
         ClusterId(self.cluster.0 ^ key.0)
+    }
+}
+
+impl Versions {
+    /// Like [`Deployment::versions`], but leaves the context empty.
+    pub(crate) fn without_context(record: &Siblings) -> ApiResult<Self> {
+        let objects = Object::decode_all(record.values())?;
+        Ok(Self {
+            newest: if objects.len() > 1 {
+                newest(record)?
+            } else {
+                None
+            },
+            objects,
+            context: String::new(),
+            etag: record.etag().map(|etag| etag.to_string()),
+        })
+    }
+}
+
+impl Written {
+    /// Like [`Deployment::written`], without the context and the entity tag.
+    pub(crate) fn deadline_only(write: &Write, record: &Siblings) -> Self {
+        let is_own = |value: &&Value| {
+            let stored = envelope::decode(value.bytes()).map(|(_, bytes)| bytes);
+            stored == write.object.as_ref().map(|object| &*object.bytes)
+        };
+        let expiring = record.values().filter(|value| value.expires_at().is_some());
+        let expires_at = expiring.filter(is_own).filter_map(Value::expires_at).max();
+        // A value that brought its deadline may have expired while it was written.
+        let expires_at = expires_at.or(write.object.as_ref().and_then(|object| object.expires_at));
+        Self {
+            expires_at,
+            ..Self::default()
+        }
     }
 }
 

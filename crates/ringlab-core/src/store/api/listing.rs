@@ -9,8 +9,6 @@ use crate::sorted;
 use crate::store::protocol::layout::Placement;
 
 const DEFAULT_KEYS: u32 = 1000;
-/// A response ends early once its keys and values reach this size.
-const RESPONSE_BYTES_MAX: usize = 1 << 20;
 /// Roughly the size of an entry's field names and punctuation in JSON.
 const ENTRY_SYNTAX_BYTES: usize = 64;
 /// The factor by which a scan's surplus grows with each short page, and the most that it reaches.
@@ -166,7 +164,7 @@ impl Scan {
     }
 
     /// Returns the number of nodes that must answer for each token.
-    pub(super) fn replicas_needed(&self, placement: &Placement) -> ApiResult<u32> {
+    pub(crate) fn replicas_needed(&self, placement: &Placement) -> ApiResult<u32> {
         let quorum = self.quorum.options().quorum_config(placement.sizes);
         let quorum = quorum.map_err(ApiError::bad_request)?;
         Ok(quorum.limited_to(placement.ring.storage_nodes()).r)
@@ -184,6 +182,8 @@ impl Scan {
 impl Listing {
     /// The numbers of keys that a client may ask for.
     pub const LIMITS: RangeInclusive<u32> = 1..=10_000;
+    /// A response ends early once its keys and values reach this size.
+    pub(crate) const BYTES_MAX: usize = 1 << 20;
 
     /// Starts a response from a client's input.
     ///
@@ -239,7 +239,7 @@ impl Listing {
             self.bytes += Object::json_bytes(&entry.objects);
             self.entries.push(entry);
         }
-        has_more && self.bytes < RESPONSE_BYTES_MAX
+        has_more && self.bytes < Self::BYTES_MAX
     }
 
     /// Returns roughly the size of the response so far.

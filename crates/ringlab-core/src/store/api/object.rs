@@ -153,6 +153,6 @@ impl Object {
     }
 }
 
-pub(crate) fn is_printable(text: &str) -> bool {
+fn is_printable(text: &str) -> bool {
     text.bytes().all(|byte| matches!(byte, b'\t' | b' '..=b'~'))
 }

@@ -1,6 +1,7 @@
 //! What a store answers to a read or a write, and the response that a client gets for it.
 
 use super::Object;
+use crate::store::model::condition::ETag;
 
 /// The result of a read.
 #[derive(Debug)]
@@ -67,6 +68,17 @@ impl From<Written> for Reply {
     }
 }
 
-pub(super) fn quote(etag: String) -> String {
+fn quote(etag: String) -> String {
     ["\"", &etag, "\""].concat()
+}
+
+/// Returns a tag with its quotes, in ASCII.
+pub(crate) fn quoted(etag: ETag) -> [u8; 18] {
+    let mut text = [b'"'; _];
+    text[1..17].copy_from_slice(&etag.digits());
+    text
+}
+
+pub(crate) fn quoted_text(etag: ETag) -> String {
+    String::from_utf8(quoted(etag).into()).expect("a tag is ASCII")
 }

@@ -1,7 +1,7 @@
 //! Scans a cluster's keys in token order. Every node reads a slice of its ranges from the cursor on,
 //! and the page is the merge of those slices up to the end of the shortest.
 
-use super::reply::quote;
+use super::reply::quoted_text;
 use super::{ApiError, ApiResult, Code, Content, Deployment, Entry, Object, Page, Remedy, Scan};
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, TokenRange};
@@ -166,20 +166,26 @@ impl Slice {
 }
 
 impl Presentation {
-    /// Returns `None` if the key is deleted or has expired.
-    pub(crate) fn entry(
-        self,
-        key: &Key,
-        mut record: Siblings,
-        content: Content,
-    ) -> ApiResult<Option<Entry>> {
+    /// Returns the record as a reader sees it, or `None` if the key is deleted or has expired.
+    pub(crate) fn visible(self, mut record: Siblings) -> Option<Siblings> {
         record.expire(self.unix_millis);
         if self.merge == Merge::LastWriterWins {
             record = record.last_writer_wins();
         }
-        if record.values().next().is_none() {
+        let has_value = record.values().next().is_some();
+        has_value.then_some(record)
+    }
+
+    /// Returns `None` if the key is deleted or has expired.
+    pub(crate) fn entry(
+        self,
+        key: &Key,
+        record: Siblings,
+        content: Content,
+    ) -> ApiResult<Option<Entry>> {
+        let Some(record) = self.visible(record) else {
             return Ok(None);
-        }
+        };
         let mut entry = Entry {
             key: key.bytes().to_vec(),
             ..Entry::default()
@@ -188,8 +194,8 @@ impl Presentation {
             entry.objects = Object::decode_all(record.values())?;
         }
         if content == Content::Entries {
-            entry.context = Some(self.deployment.encode_context(key.bytes(), &record));
-            entry.etag = record.etag().map(|etag| quote(etag.to_string()));
+            entry.context = Some(self.deployment.encode_context(key.token(), &record));
+            entry.etag = record.etag().map(quoted_text);
         }
         Ok(Some(entry))
     }
@@ -197,7 +203,7 @@ impl Presentation {
 
 /// Returns the part of `tokens` that `node` can answer for. It owns them under the `placement` of the
 /// caller's layout `version`. Returns `None` if its own layout means that it may not have them.
-pub(super) fn intact_tokens<D: Disk>(
+pub(crate) fn intact_tokens<D: Disk>(
     node: &Node<D>,
     version: u64,
     placement: &Placement,
@@ -210,7 +216,7 @@ pub(super) fn intact_tokens<D: Disk>(
 }
 
 /// Checks that each of the `tokens` is in at least `needed` of the `answered` sets.
-pub(super) fn check_coverage(
+pub(crate) fn check_coverage(
     tokens: &RangeSet,
     needed: u32,
     answered: impl Iterator<Item = RangeSet>,

@@ -62,8 +62,10 @@ export class Client {
   #ownWrites;
   #merge;
   #isClosed = false;
-  /** @type {Set<Promise<unknown>>} */
-  #calls = new Set();
+  /** How many calls are in progress. */
+  #calls = 0;
+  /** @type {(() => void)[]} Each is called when a closed client has none left. */
+  #onIdle = [];
   /** @type {Set<AbortController>} */
   #watches = new Set();
 
@@ -98,7 +100,7 @@ export class Client {
   /** @type {api.Client['put']} */
   async put(key, value, options = {}) {
     checkOptions('put', options);
-    const { context, etag } = await this.#send('put', putOperation(key, value, options), options);
+    const { context, etag } = await this.#send('put', putOperation(key, value, options, true), options);
     return { context, etag };
   }
 
@@ -179,11 +181,11 @@ export class Client {
     const query = { ...range, values, cursor: openCursor(options.cursor, range.prefix) };
     /** @type {{ keys: api.Key[], entries: api.ListedEntry[], cursor: string | undefined }} */
     const page = { keys: [], entries: [], cursor: undefined };
-    for await (const { items, cursor } of this.#pages('page', query, { ...options, limit, pageSize: limit })) {
-      for (const { key, found } of items) {
-        page.keys.push(decodeKey(key));
-        const entry = await this.#toEntry(key, found, options);
-        if (entry) page.entries.push(Object.assign(entry, { key: decodeKey(key) }));
+    for await (const { keys, values, cursor } of this.#pages('page', query, { ...options, limit, pageSize: limit })) {
+      for (const [index, key] of keys.map(decodeKey).entries()) {
+        page.keys.push(key);
+        const entry = await this.#toEntry(key, values?.[index] ?? {}, options);
+        if (entry) page.entries.push(Object.assign(entry, { key }));
       }
       page.cursor = sealCursor(cursor, range.prefix);
     }
@@ -256,7 +258,7 @@ export class Client {
   async close() {
     this.#isClosed = true;
     for (const stop of this.#watches) stop.abort();
-    await Promise.allSettled(this.#calls);
+    if (this.#calls > 0) await new Promise((resolve) => this.#onIdle.push(() => resolve(undefined)));
   }
 
   [ASYNC_DISPOSE]() {
@@ -289,12 +291,12 @@ export class Client {
    */
   async #call(task) {
     this.#checkOpen();
-    const call = task();
-    this.#calls.add(call);
+    this.#calls += 1;
     try {
-      return await call;
+      return await task();
     } finally {
-      this.#calls.delete(call);
+      this.#calls -= 1;
+      if (this.#calls === 0 && this.#isClosed) for (const resolve of this.#onIdle) resolve();
     }
   }
 
@@ -333,13 +335,27 @@ export class Client {
   /**
    * Runs a call that is one operation.
    * @param {string} action The method to name in an error.
-   * @param {Operation} operation
+   * @param {Operation} operation Its value may be borrowed.
    * @param {api.CallOptions} options
    */
   #send(action, operation, options) {
     // It must not overtake an earlier call.
-    const result = this.#calls.size === 0 && !this.#isClosed && this.#sender.executeNow(operation, options);
-    return result ? unwrap(action, operation, result) : this.#call(() => this.#execute(action, operation, options));
+    const isFirst = this.#calls === 0 && !this.#isClosed && this.#transport.order?.isIdle;
+    const result = isFirst && this.#sender.executeNow(operation, options);
+    if (result) return unwrap(action, operation, result);
+    operation.value &&= new Uint8Array(operation.value);
+    return this.#call(() => this.#execute(action, operation, options));
+  }
+
+  /**
+   * Runs an operation whose turn has come.
+   * @param {Operation} operation
+   * @param {api.CallOptions} options
+   */
+  #executeInTurn(operation, options) {
+    return (
+      this.#sender.executeNow(operation, options) ?? this.#sender.execute([operation], options).then(([result]) => result)
+    );
   }
 
   /**
@@ -368,7 +384,7 @@ export class Client {
     const merging = { merge: merge && ((siblings, key) => suspend(merge(siblings, key))) };
     for (let round = 0; round < attempts; round += 1) {
       if (round > 0) await this.#sender.backOff({ round: round - 1, firstMs: UPDATE_BACKOFF_MS, signal });
-      const found = unwrap('update', read, (await this.#sender.execute([read], options))[0]);
+      const found = unwrap('update', read, await this.#executeInTurn(read, options));
       const old = await this.#toEntry(read.key, found, merging);
       /** @param {unknown} data */
       const toPut = (data) => (data === undefined || data === null ? data : replacement(read.key, data, old, options));
@@ -404,8 +420,8 @@ export class Client {
    * @returns {AsyncGenerator<api.Key, void, undefined>}
    */
   async *#list(range, options) {
-    for await (const { items } of this.#pages('list', { ...range, values: false }, options)) {
-      for (const { key } of items) yield decodeKey(key);
+    for await (const { keys } of this.#pages('list', { ...range, values: false }, options)) {
+      for (const key of keys) yield decodeKey(key);
     }
   }
 
@@ -415,10 +431,12 @@ export class Client {
    * @returns {AsyncGenerator<api.ListedEntry, void, undefined>}
    */
   async *#entries(range, options) {
-    for await (const { items } of this.#pages('entries', { ...range, values: true }, options)) {
-      for (const { key, found } of items) {
-        const entry = await this.#toEntry(key, found, options);
-        if (entry) yield Object.assign(entry, { key: decodeKey(key) });
+    for await (const { keys, values } of this.#pages('entries', { ...range, values: true }, options)) {
+      for (let index = 0; index < keys.length; index += 1) {
+        const key = decodeKey(keys[index]);
+        const found = this.#toEntry(key, values?.[index] ?? {}, options);
+        const entry = isPromise(found) ? await found : found;
+        if (entry) yield Object.assign(entry, { key });
       }
     }
   }
@@ -478,7 +496,7 @@ export class Client {
       const entry =
         found.siblings?.length === 1
           ? new Entry(found.siblings[0], found)
-          : await this.#toEntry(keyBytes('key', key), found, options);
+          : await this.#toEntry(key, found, options);
       if (entry) entries.push(Object.assign(entry, { key }));
     }
     return entries;
@@ -549,10 +567,7 @@ export class Client {
       const message = 'the response had no ETag; let your proxy pass the header Ringlab-ETag';
       return { error: { code: 'bad_response', message, mayBeStored: false } };
     }
-    const [result] = await this.#sender.execute(
-      [exists ? { ...write, ifMatch: etag } : { ...write, ifAbsent: true }],
-      options,
-    );
+    const result = await this.#executeInTurn(exists ? { ...write, ifMatch: etag } : { ...write, ifAbsent: true }, options);
     if (result.error?.code !== 'unsupported' || result.error.mayBeStored) return result;
     if (options.merge ?? this.#merge) return (await this.#sender.execute([{ ...write, context }], options))[0];
     const message =
@@ -563,7 +578,7 @@ export class Client {
 
   /**
    * Gives the one value that a read found, merging siblings if there are any.
-   * @param {Uint8Array} key
+   * @param {api.Key} key
    * @param {Success} found
    * @param {api.GetOptions} options
    */

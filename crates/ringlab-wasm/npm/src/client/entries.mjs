@@ -4,7 +4,7 @@ import { JSON_TYPE, encodeData } from './data.mjs';
 import { ClientError, quoteKey } from './errors.mjs';
 import { Entry, Value } from './value.mjs';
 
-/** @import { Siblings } from '../client.js' */
+/** @import { Key, Siblings } from '../client.js' */
 /** @import { Success } from './transport.js' */
 
 /**
@@ -16,7 +16,7 @@ export function toSiblings({ siblings = [], context, etag }) {
 }
 
 /**
- * @param {Uint8Array} key
+ * @param {Key} key
  * @param {Success} found
  */
 export function siblingsError(key, found) {

@@ -2,7 +2,7 @@
 
 import { decodeKey } from './value.mjs';
 
-/** @import { Siblings } from '../client.js' */
+/** @import { Key, Siblings } from '../client.js' */
 /** @import { Failure } from './transport.js' */
 
 const BRAND = Symbol.for('ringlab.ClientError');
@@ -82,7 +82,7 @@ export const CLEARED = {
 /** @param {any} error */
 export const wasCleared = (error) => error?.code === 'aborted' && error.cause?.name === 'StoreCleared';
 
-/** @param {Uint8Array} key */
+/** @param {Key} key */
 export function quoteKey(key) {
   const decoded = decodeKey(key);
   return typeof decoded === 'string' ? describe(decoded) : `<bytes ${shorten(decoded.join(' '))}>`;

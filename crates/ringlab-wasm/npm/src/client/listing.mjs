@@ -1,9 +1,10 @@
 // Follows a listing from page to page, and ties the cursors that an application sees to their prefix.
 
 import { ClientError, requestError } from './errors.mjs';
+import { bytesOf } from './value.mjs';
 
-/** @import { ListOptions } from '../client.js' */
-/** @import { Failed, ListQuery, Page, Success } from './transport.js' */
+/** @import { Key, ListOptions } from '../client.js' */
+/** @import { Failed, ListQuery, Page } from './transport.js' */
 
 /** @typedef {Pick<ListQuery, 'prefix' | 'start' | 'end'>} Range */
 
@@ -19,14 +20,14 @@ export const PAGE_SIZE = 1000;
  * @param {Omit<ListQuery, 'limit' | 'ordered'>} query
  * @param {ListOptions} options
  * @param {(query: ListQuery) => Promise<Page | Failed>} send
- * @returns {AsyncGenerator<{ items: { key: Uint8Array, found: Success }[], cursor: string | undefined }, void, undefined>}
+ * @returns {AsyncGenerator<Page, void, undefined>}
  */
 export async function* pages(method, query, { limit: remaining = Infinity, pageSize = PAGE_SIZE }, send) {
   const needsOrder = Boolean(query.start || query.end || query.reverse) || remaining !== Infinity;
   let { cursor } = query;
   let ordered = true;
-  /** @type {Uint8Array} */
-  let lastOrdered = new Uint8Array();
+  /** @type {Key} */
+  let lastOrdered = '';
   while (remaining > 0) {
     const page = await send({ ...query, ordered, limit: Math.min(pageSize, remaining), cursor });
     if (page.error) {
@@ -35,12 +36,21 @@ export async function* pages(method, query, { limit: remaining = Infinity, pageS
       [ordered, cursor] = [false, undefined];
       continue;
     }
-    const items = page.keys.map((key, index) => ({ key, found: page.values?.[index] ?? {} }));
     if (ordered) lastOrdered = page.keys.at(-1) ?? lastOrdered;
-    yield { items: ordered ? items : items.filter(({ key }) => isAbove(key, lastOrdered)), cursor: page.cursor };
+    yield ordered ? page : partAbove(page, lastOrdered);
     if (page.cursor === undefined) return;
-    [cursor, remaining] = [page.cursor, remaining - items.length];
+    [cursor, remaining] = [page.cursor, remaining - page.keys.length];
   }
+}
+
+/**
+ * @param {Page} page
+ * @param {Key} bound
+ * @returns {Page}
+ */
+function partAbove({ keys, values, cursor }, bound) {
+  const isKept = keys.map((key) => isAbove(key, bound));
+  return { keys: keys.filter((_, at) => isKept[at]), values: values?.filter((_, at) => isKept[at]), cursor };
 }
 
 /**
@@ -75,10 +85,11 @@ function checksum(bytes) {
 }
 
 /**
- * @param {Uint8Array} key
- * @param {Uint8Array} other
+ * @param {Key} one
+ * @param {Key} another
  */
-export function isAbove(key, other) {
+export function isAbove(one, another) {
+  const [key, other] = [bytesOf(one), bytesOf(another)];
   const index = key.findIndex((byte, at) => byte !== other[at]);
   return index >= 0 && key[index] > (other[index] ?? -1);
 }

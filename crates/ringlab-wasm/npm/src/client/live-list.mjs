@@ -1,9 +1,9 @@
 // Follows a listing for `watchEntries`. A `Store` reports its changes, whereas a server has to be polled.
 
-import { toBytes } from './data.mjs';
 import { ClientError, aborted } from './errors.mjs';
 import { isAbove, pages } from './listing.mjs';
-import { decodeKey } from './value.mjs';
+import { keyName } from './text.mjs';
+import { bytesOf, decodeKey } from './value.mjs';
 
 /** @import { ListOptions } from '../client.js' */
 /** @import { Sender } from './sender.mjs' */
@@ -87,16 +87,17 @@ export class LiveList {
       if (page.error) failed = page;
       return page;
     };
+    /** @type {ListItem[]} */
     const listed = [];
     try {
-      for await (const page of pages('watchEntries', this.#query, this.#options, send)) listed.push(...page.items);
+      for await (const { keys, values } of pages('watchEntries', this.#query, this.#options, send))
+ listed.push(...keys.map((key, index) => listItem(decodeKey(key), values?.[index] ?? {})));
     } catch (error) {
       if (error instanceof ClientError && failed) return failed;
       throw error;
     }
     // A listing goes on after a failure only if the server cannot order it. It may then also repeat a key.
-    const items = (failed ? inOrder(listed) : listed).map(({ key, found }) => listItem(decodeKey(key), found));
-    return { parts: [items] };
+    return { parts: [failed ? inOrder(listed) : listed] };
   }
 }
 
@@ -108,10 +109,7 @@ export class LiveList {
  */
 function patched(before, patch, { reverse, limit }) {
   /** @type {(one: ListItem, other: ListItem) => boolean} */
-  const precedes = (one, other) => {
-    const [first, second] = [toBytes('the key', one.key), toBytes('the key', other.key)];
-    return reverse ? isAbove(first, second) : isAbove(second, first);
-  };
+  const precedes = (one, other) => (reverse ? isAbove(one.key, other.key) : isAbove(other.key, one.key));
   const items = [...before];
   for (const item of patch) {
     let [low, high] = [0, items.length];
@@ -163,10 +161,9 @@ export function digestOf(parts) {
 
 /**
  * Sorts the items by their keys, and keeps one for each.
- * @template {{ key: Uint8Array }} T
- * @param {T[]} items
+ * @param {ListItem[]} items
  */
 function inOrder(items) {
-  const distinct = new Map(items.map((item) => [item.key.join(), item]));
+  const distinct = new Map(items.map((item) => [keyName(bytesOf(item.key)), item]));
   return [...distinct.values()].sort((one, other) => (isAbove(one.key, other.key) ? 1 : -1));
 }

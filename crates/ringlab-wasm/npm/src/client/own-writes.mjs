@@ -3,6 +3,7 @@
 
 import { contains } from './listing.mjs';
 import { TIMEOUT_MS } from './sender.mjs';
+import { keyName } from './text.mjs';
 import { isPromise } from './turns.mjs';
 
 /** @import { Range } from './listing.mjs' */
@@ -76,7 +77,7 @@ export class OwnWrites {
     let unguard = () => void this.#ranges.delete(guard);
     if ('prefix' in watched) this.#ranges.set(guard, watched);
     else {
-      const name = watched.join();
+      const name = keyName(watched);
       const guards = this.#byKey.get(name) ?? new Set();
       this.#byKey.set(name, guards.add(guard));
       unguard = () => void (guards.delete(guard) && guards.size === 0 && this.#byKey.delete(name));
@@ -103,7 +104,7 @@ export class OwnWrites {
 
   /** @param {Write['keys']} keys */
   #guardsOf(keys) {
-    const keyed = keys?.map((key) => this.#byKey.get(key.join()) ?? []) ?? [...this.#byKey.values()];
+    const keyed = keys?.map((key) => this.#byKey.get(keyName(key)) ?? []) ?? [...this.#byKey.values()];
     const guards = new Set(keyed.flatMap((set) => [...set]));
     for (const [guard, range] of this.#ranges) if (keys?.some((key) => contains(range, key)) ?? true) guards.add(guard);
     return guards;

@@ -81,6 +81,10 @@ export class Semaphores {
     this.#capacity = capacity;
   }
 
+  get isIdle() {
+    return this.#inUse.size === 0;
+  }
+
   /**
    * Gives the semaphore of a name. Take a permit or wait for one at once, and return it with `release`.
    * @param {string} name

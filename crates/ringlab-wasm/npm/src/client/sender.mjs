@@ -2,6 +2,7 @@
 
 import { aborted } from './errors.mjs';
 import { Semaphore, Semaphores, acquireWithin, link } from './semaphore.mjs';
+import { keyName } from './text.mjs';
 
 /** @import { CallOptions, ClientOptions } from '../client.js' */
 /** @import { Changes, Failed, Failure, ListQuery, Operation, Page, Request, Result, Transport, WatchedKey } from './transport.js' */
@@ -72,7 +73,9 @@ export class Sender {
    * @param {CallOptions} options
    */
   executeNow(operation, { signal, r = this.#defaults.r, w = this.#defaults.w }) {
-    const result = signal?.aborted ? undefined : this.#transport.executeNow?.(operation, { r, w });
+    // It must not overtake a request that is waiting for its lane or for a retry.
+    if (signal?.aborted || !this.#lanes.isIdle) return undefined;
+    const result = this.#transport.executeNow?.(operation, { r, w });
     return result?.error && isTransient(result.error) && hadNoEffect(operation, result) ? undefined : result;
   }
 
@@ -116,7 +119,7 @@ export class Sender {
         (isTransient(error) && hadNoEffect(operations[index], results[index]))
       );
     };
-    const lane = operations.length === 1 ? operations[0].key.join() : 'batch';
+    const lane = operations.length === 1 ? `key ${keyName(operations[0].key)}` : 'batch';
     const abort = await this.#repeat(lane, options, async (request) => {
       const sent = pending.map((index) => operations[index]);
       const outcome = await this.#transport.execute(sent, request);
@@ -308,7 +311,7 @@ function repeatable(sent, operations, results, isWanted) {
   /** @type {Map<string, number[]>} */
   const selected = new Map();
   for (const index of sent) {
-    const key = operations[index].key.join();
+    const key = keyName(operations[index].key);
     if (!hadNoEffect(operations[index], results[index])) selected.delete(key);
     else if (selected.has(key)) selected.get(key)?.push(index);
     else if (isWanted(index)) selected.set(key, [index]);

@@ -35,3 +35,10 @@ export function encodeBorrowed(text) {
   if (3 * text.length > scratch.length) return encoder.encode(text);
   return scratch.subarray(0, encoder.encodeInto(text, scratch).written);
 }
+
+/**
+ * Gives a string that stands for a key in a `Map`.
+ * @param {Uint8Array} key
+ * @returns {string}
+ */
+export const keyName = (key) => Reflect.apply(String.fromCharCode, undefined, key);

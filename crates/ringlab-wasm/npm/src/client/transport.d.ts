@@ -28,7 +28,7 @@ export interface Transport {
    * fails as a whole, as on a timeout or an abort, it gives one failure instead. An increment or a touch is always alone.
    */
   execute(operations: Operation[], request: Request): Promise<Result[] | Failed>;
-  /** Runs one operation at once. Gives undefined, and does nothing, if that would have to wait. */
+  /** Runs one operation at once. Gives undefined, and does nothing, if that would have to wait. It ignores the `order`. */
   executeNow?(operation: Operation, quorum: Pick<Request, 'r' | 'w'>): Result | undefined;
   /** Gives one page of keys, which may be empty without being the last. */
   list(query: ListQuery, request: Request): Promise<Page | Failed>;
@@ -175,7 +175,8 @@ export interface ListQuery {
 
 export interface Page {
   error?: undefined;
-  keys: Uint8Array[];
+  /** One that is valid UTF-8 may be a string. */
+  keys: (string | Uint8Array)[];
   /** If the query asked for them, what a get of each key would give. */
   values?: Success[];
   /** Undefined on the last page. */

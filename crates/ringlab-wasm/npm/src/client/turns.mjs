@@ -3,6 +3,7 @@
 
 import { aborted } from './errors.mjs';
 import { Semaphores, acquireWithin } from './semaphore.mjs';
+import { keyName } from './text.mjs';
 
 /** @import { Failure, Transport } from './transport.js' */
 
@@ -39,7 +40,7 @@ export class Turns {
    */
   async take(key, limits) {
     if (limits.signal?.aborted) return aborted(limits.signal, false);
-    const name = key.join();
+    const name = keyName(key);
     const queues = this.#transport.isolatesCalls ? new Semaphores(1) : this.#queues;
     const outcome = await acquireWithin(queues.get(name), this.#transport, limits);
     if (typeof outcome !== 'number') return outcome;

@@ -1,7 +1,7 @@
 // Values and keys as the application receives them.
 
 import { INSPECT, inspected } from '../inspect.mjs';
-import { lenientDecoder, strictDecoder } from './text.mjs';
+import { encoder, lenientDecoder, shortAscii, strictDecoder } from './text.mjs';
 
 /** @import { Bytes, Key } from '../client.js' */
 /** @import { Sibling } from './transport.js' */
@@ -67,13 +67,20 @@ export class Entry extends Value {
 
 /**
  * Gives a string if the key is valid UTF-8, and otherwise its bytes.
- * @param {Uint8Array} bytes
+ * @param {Key} key
  * @returns {Key}
  */
-export function decodeKey(bytes) {
+export function decodeKey(key) {
+  if (typeof key === 'string') return key;
   try {
-    return strictDecoder.decode(bytes);
+    return strictDecoder.decode(key);
   } catch {
-    return bytes;
+    return key;
   }
 }
+
+/**
+ * Undoes `decodeKey`.
+ * @param {Key} key
+ */
+export const bytesOf = (key) => (typeof key === 'string' ? (shortAscii(key) ?? encoder.encode(key)) : key);

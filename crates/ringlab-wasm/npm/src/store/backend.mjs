@@ -2,15 +2,15 @@
 
 import { Store as RawStore } from '#wasm';
 
-import { TEXT_TYPE } from '../client/data.mjs';
 import { PAGE_SIZE } from '../client/listing.mjs';
 import { OwnWrites } from '../client/own-writes.mjs';
 import { ready } from '../instance.mjs';
 import { clockOf, storeArguments } from './arguments.mjs';
-import { getPlain, writePlain } from './plain.mjs';
-import { ListReply, call, copyKey, decodeVersions } from './reply.mjs';
+import { call } from './reply.mjs';
+import { execute, readPage } from './request.mjs';
 import { Watches } from './watches.mjs';
 
+/** @import { Key } from '../client.js' */
 /** @import { ListQuery, Operation, Success } from '../client/transport.js' */
 /** @import { StoreOptions } from '../store.js' */
 /** @import { SavedStore } from './saved/saved.mjs' */
@@ -95,14 +95,18 @@ export class Backend {
    * @param {Omit<ListQuery, 'ordered'>} query
    * @param {{ r?: number, pageSize?: number }} options
    */
-  list({ prefix, start, end, reverse, values, limit, cursor }, { r, pageSize = PAGE_SIZE }) {
-    const reply = new ListReply(copyKey);
-    while (reply.keys.length < limit) {
-      const size = Math.min(pageSize, limit - reply.keys.length);
-      cursor = this.cluster().page(prefix, start, end, reverse, size, cursor, r, values, reply);
+  list(query, { r, pageSize = PAGE_SIZE }) {
+    const [keys, found] = /** @type {[Key[], Success[]]} */ ([[], []]);
+    let { cursor } = query;
+    while (keys.length < query.limit) {
+      const limit = Math.min(pageSize, query.limit - keys.length);
+      const page = readPage(this.cluster(), { ...query, limit, cursor }, r);
+      keys.push(...page.keys);
+      found.push(...page.values);
+      cursor = page.cursor;
       if (cursor === undefined) break;
     }
-    return { keys: reply.keys, found: reply.found, cursor };
+    return { keys, found, cursor };
   }
 
   /**
@@ -113,35 +117,13 @@ export class Backend {
    */
   execute(operation, { r, w }) {
     const cluster = this.cluster();
-    const { op, key } = operation;
-    if (op === 'get') return (r === undefined && getPlain(cluster, key)) || decodeVersions(cluster.read(key, r));
-    // This comes first, so that the browser commits the write while the watches are reading.
-    this.saved?.writer.schedule();
-    // They do that in a later microtask. Even a write that fails may have changed the key.
-    this.watches.wakeKey(key);
-    this.ownWrites.note(key);
-    const { value, contentType, ttl, expiresAt, context, ifMatch, ifAbsent = false, by = 1 } = operation;
-    if (op === 'increment') return cluster.increment(key, by, ttl, r, w);
-    if (op === 'touch') return { expiresAt: cluster.touch(key, /** @type {number} */ (ttl), r, w) };
-    const hasOptions = ifAbsent || (ttl ?? expiresAt ?? context ?? ifMatch ?? r ?? w) !== undefined;
-    const isPlain = !hasOptions && (value ? contentType : !contentType);
-    return (
-      (isPlain && writePlain(cluster, key, contentType ?? '', value ?? '')) ||
-      decodeVersions(cluster.write(key, value, contentType, ttl, expiresAt, context, ifMatch, ifAbsent, r, w))
-    );
-  }
-
-  /**
-   * Like `execute` for a get, or with a `value` for a put, but without first converting the strings to bytes. Gives
-   * undefined, and does nothing, if that is needed after all.
-   * @param {string} key
-   * @param {string} [value]
-   */
-  executeText(key, value) {
-    const cluster = this.cluster();
-    if (value === undefined) return getPlain(cluster, key);
-    if (this.watches.needsKeys || this.ownWrites.isWatched) return undefined;
-    this.saved?.writer.schedule();
-    return writePlain(cluster, key, TEXT_TYPE, value);
+    if (operation.op !== 'get') {
+      // This comes first, so that the browser commits the write while the watches are reading.
+      this.saved?.writer.schedule();
+      // They do that in a later microtask. Even a write that fails may have changed the key.
+      this.watches.wakeKey(operation.key);
+      this.ownWrites.note(operation.key);
+    }
+    return execute(cluster, operation, r, w);
   }
 }

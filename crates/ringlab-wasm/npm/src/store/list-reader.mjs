@@ -2,7 +2,8 @@
 
 import { toBytes } from '../client/data.mjs';
 import { listItem } from '../client/live-list.mjs';
-import { ListReply, copyKey } from './reply.mjs';
+import { copyKey } from './reply.mjs';
+import { readPage } from './request.mjs';
 
 /** @import { ListItem, ListMark, ListQuery, Success } from '../client/transport.js' */
 /** @import { Backend } from './backend.mjs' */
@@ -38,7 +39,7 @@ export function readPatch(backend, query, mark, r) {
  * @returns {Steps<{ parts: ListItem[][], mark: ListMark }>}
  */
 export function* listSteps(backend, query, r) {
-  const [{ watches }, { prefix, start, end, reverse, limit }] = [backend, query];
+  const { watches } = backend;
   const cluster = backend.cluster();
   /** @type {ListMark['revision'] | undefined} The last one at which the snapshot was still current. */
   let revision;
@@ -46,12 +47,13 @@ export function* listSteps(backend, query, r) {
   let [snapshot, cursor, deadline] = /** @type {[typeof cluster?, string?, number?]} */ ([]);
   try {
     const parts = [];
-    for (let remaining = limit; remaining > 0; yield) {
-      const [reply, size] = [new ListReply(copyKey), Math.min(KEYS_PER_STEP, remaining)];
-      cursor = (snapshot ?? cluster).page(prefix, start, end, reverse, size, cursor, r, true, reply);
-      parts.push(reply.keys.map((key, index) => listItem(key, reply.found[index])));
-      deadline = Math.min(deadline ?? Infinity, nextExpiry(reply.found));
-      remaining -= reply.keys.length;
+    for (let remaining = query.limit; remaining > 0; yield) {
+      const limit = Math.min(KEYS_PER_STEP, remaining);
+      const page = readPage(snapshot ?? cluster, { ...query, values: true, limit, cursor }, r);
+      parts.push(page.keys.map((key, index) => listItem(key, page.values[index])));
+      deadline = Math.min(deadline ?? Infinity, nextExpiry(page.values));
+      remaining -= page.keys.length;
+      cursor = page.cursor;
       if (cursor === undefined || remaining === 0) break;
       snapshot ??= cluster.copy(undefined);
     }

@@ -2,6 +2,7 @@
 // its key, and a large batch or an import the whole store. A call that needs what is held waits, and so does every call after it.
 
 import { aborted, requestError } from '../client/errors.mjs';
+import { keyName } from '../client/text.mjs';
 import { isPromise } from '../client/turns.mjs';
 import { followPage, isLeaving } from './saved/page.mjs';
 import { firstOf } from './waiting.mjs';
@@ -90,7 +91,7 @@ export class CallOrder {
   /** @type {Order['runUpdate']} */
   runUpdate(read, client, limits, start) {
     return this.#enter({ scope: [read], client }, limits, async () => {
-      const name = read.key.join();
+      const name = keyName(read.key);
       const updates = this.#updates.get(name) ?? { count: 0, suspended: 0 };
       this.#updates.set(name, Object.assign(updates, { count: updates.count + 1, client }));
       this.isIdle = false;
@@ -165,7 +166,7 @@ export class CallOrder {
    */
   *#heldKeys({ scope, client }) {
     if (this.#updates.size === 0) return;
-    for (const name of Array.isArray(scope) ? scope.map(({ key }) => key.join()) : this.#updates.keys()) {
+    for (const name of Array.isArray(scope) ? scope.map(({ key }) => keyName(key)) : this.#updates.keys()) {
       const updates = this.#updates.get(name);
       // A client runs its own updates of a key in turn, so those need not hold up other calls here.
       if (updates?.suspended === 0 && updates.client !== client) yield /** @type {const} */ ([name, updates]);

@@ -5,11 +5,9 @@ import { lenientDecoder } from '../client/text.mjs';
 import { decodeKey } from '../client/value.mjs';
 import { memory } from '../instance.mjs';
 
-/** @import { Failure, Sibling, Success } from '../client/transport.js' */
+/** @import { Key } from '../client.js' */
+/** @import { Failure, Page, Sibling, Success } from '../client/transport.js' */
 /** @import { KeyMove } from '../store.js' */
-
-const HEADER_BYTES = 16;
-const VALUE_HEADER_BYTES = 16;
 
 // Views of the module's memory. They become empty when it grows.
 let bytes = new Uint8Array();
@@ -17,70 +15,107 @@ let view = new DataView(bytes.buffer);
 /** The text of the latest result. The next usually has the same place and length, and a new view takes long to make. */
 let textBytes = bytes;
 
+/** Copies a result out of the module's memory, part by part. The binding's `store/results.rs` has the layout. */
+class Reader {
+  #offset;
+  #end;
+  #text;
+  #textOffset = 0;
+
+  /** @param {number} address */
+  constructor(address) {
+    if (bytes.length === 0) {
+      bytes = new Uint8Array(memory().buffer);
+      view = new DataView(bytes.buffer);
+    }
+    this.#offset = address;
+    const textStart = this.#word();
+    const textLength = this.#word();
+    this.#end = this.#word();
+    if (textBytes.length !== textLength || textBytes.byteOffset !== textStart) {
+      textBytes = new Uint8Array(view.buffer, textStart, textLength);
+    }
+    this.#text = textLength === 0 ? '' : lenientDecoder.decode(textBytes);
+  }
+
+  get hasMore() {
+    return this.#offset < this.#end;
+  }
+
+  /** @returns {Key} */
+  key() {
+    const length = this.#word();
+    return this.#word() ? this.#string(length) : decodeKey(this.#bytes(length));
+  }
+
+  /** @returns {Success} */
+  record() {
+    const context = this.#string(this.#word()) || undefined;
+    const etag = this.#string(this.#word()) || undefined;
+    /** @type {Sibling[]} */
+    const siblings = [];
+    for (let count = this.#word(); count > 0; count -= 1) {
+      const expiresAt = this.number() || undefined;
+      const contentType = this.#string(this.#word());
+      siblings.push({ value: this.#bytes(this.#word()), contentType, expiresAt });
+    }
+    return { siblings, context, etag };
+  }
+
+  number() {
+    this.#offset += 8;
+    return view.getFloat64(this.#offset - 8, true);
+  }
+
+  #word() {
+    this.#offset += 4;
+    return view.getUint32(this.#offset - 4, true);
+  }
+
+  /** @param {number} length */
+  #bytes(length) {
+    return bytes.slice(this.#offset, (this.#offset += length));
+  }
+
+  /** @param {number} length */
+  #string(length) {
+    return this.#text.slice(this.#textOffset, (this.#textOffset += length));
+  }
+}
+
+/** @param {number} address */
+export const decodeRecord = (address) => new Reader(address).record();
+
 /**
- * Copies the result of a read or a write out of the module's memory. The binding's `store/versions.rs` has the layout.
  * @param {number} address
+ * @returns {Success}
  */
-export function decodeVersions(address) {
-  if (bytes.length === 0) {
-    bytes = new Uint8Array(memory().buffer);
-    view = new DataView(bytes.buffer);
-  }
-  const textStart = address + HEADER_BYTES;
-  const textLength = view.getUint32(address + 4, true);
-  if (textBytes.length !== textLength || textBytes.byteOffset !== textStart) {
-    textBytes = new Uint8Array(view.buffer, textStart, textLength);
-  }
-  const text = lenientDecoder.decode(textBytes);
-  let offset = textStart + textLength;
-  const contextEnd = view.getUint32(address + 8, true);
-  const etagEnd = contextEnd + view.getUint32(address + 12, true);
-  /** @type {Sibling[]} */
-  const siblings = [];
-  let typeStart = etagEnd;
-  for (let count = view.getUint32(address, true); count > 0; count -= 1) {
-    const expiresAt = view.getFloat64(offset, true) || undefined;
-    const typeEnd = typeStart + view.getUint32(offset + 8, true);
-    const end = offset + VALUE_HEADER_BYTES + view.getUint32(offset + 12, true);
-    siblings.push({
-      value: bytes.slice(offset + VALUE_HEADER_BYTES, end),
-      contentType: text.slice(typeStart, typeEnd),
-      expiresAt,
-    });
-    typeStart = typeEnd;
-    offset = end;
-  }
-  return {
-    siblings,
-    context: text.slice(0, contextEnd) || undefined,
-    etag: text.slice(contextEnd, etagEnd) || undefined,
-  };
+export function decodeCount(address) {
+  const reader = new Reader(address);
+  return { count: reader.number(), expiresAt: reader.number() || undefined };
+}
+
+/** @param {number} address */
+export function decodeKeys(address) {
+  const reader = new Reader(address);
+  const keys = [];
+  while (reader.hasMore) keys.push(reader.key());
+  return keys;
 }
 
 /**
- * Collects a listing.
- * @template K
+ * @param {number} address
+ * @param {boolean} hasValues
+ * @returns {Page & { values: Success[] }}
  */
-export class ListReply {
-  #copy;
-  /** @type {K[]} */
-  keys = [];
-  /** @type {Success[]} What each key holds, if the listing has values. */
-  found = [];
-
-  /** @param {(key: Uint8Array) => K} copy Takes a view of the module's memory. */
-  constructor(copy) {
-    this.#copy = copy;
-  }
-
-  /** @param {Uint8Array} key */
-  addKey(key) {
-    this.keys.push(this.#copy(key));
-  }
-
-  /** @param {number} address */
-  addVersions(address) {
-    this.found.push(decodeVersions(address));
+export function decodePage(address, hasValues) {
+  const reader = new Reader(address);
+  const [keys, values] = /** @type {[Key[], Success[]]} */ ([[], []]);
+  for (;;) {
+    const key = reader.key();
+    if (!reader.hasMore) return { keys, values, cursor: /** @type {string} */ (key) || undefined };
+    keys.push(key);
+    if (hasValues) values.push(reader.record());
   }
 }
 
@@ -109,7 +144,7 @@ export function isFailure(thrown) {
  * @param {string} action
  * @param {Uint8Array} [key]
  */
-export function toError(thrown, action, key) {
+function toError(thrown, action, key) {
   if (!isFailure(thrown)) return thrown;
   const failure = { ...thrown, status: undefined };
   return key

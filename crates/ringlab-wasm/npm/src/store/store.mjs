@@ -32,7 +32,7 @@ import {
 } from './arguments.mjs';
 import { Backend, createCluster } from './backend.mjs';
 import { exportAtOnce, importAtOnce } from './backup.mjs';
-import { ListReply, MovesReply, call, copyKey, toError } from './reply.mjs';
+import { MovesReply, call, decodeKeys } from './reply.mjs';
 import { announceBusy } from './saved/lock.mjs';
 import { SavedStore } from './saved/saved.mjs';
 import { SavedTransport } from './saved/transport.mjs';
@@ -43,8 +43,6 @@ import { StoreTransport } from './transport.mjs';
 /** @import { Key, ListOptions } from '../client.js' */
 /** @import { Operation, Success } from '../client/transport.js' */
 /** @import * as api from '../store.js' */
-
-const NO_OPTIONS = Object.freeze({});
 
 /** What a new store is made of, whether it is empty, a clone or saved. */
 class Parts {
@@ -133,11 +131,10 @@ export class Store extends Handle {
   }
 
   /** @type {api.Store['get']} */
-  get(key, options = NO_OPTIONS) {
-    const found = options === NO_OPTIONS && this.#executeText('get', key);
-    if (found) return this.#toEntry(key, found, options);
+  get(key, options = {}) {
     checkOptions('get', options);
-    return this.#toEntry(key, this.#execute('get', getOperation(key), options), options);
+    const operation = getOperation(key);
+    return this.#toEntry(operation.key, this.#execute('get', operation, options), options);
   }
 
   /** @type {api.Store['siblings']} */
@@ -147,9 +144,7 @@ export class Store extends Handle {
   }
 
   /** @type {api.Store['put']} */
-  put(key, value, options = NO_OPTIONS) {
-    const written = options === NO_OPTIONS && typeof value === 'string' && this.#executeText('put', key, value);
-    if (written) return { context: written.context, etag: written.etag };
+  put(key, value, options = {}) {
     checkOptions('put', options);
     const { context, etag } = this.#execute('put', putOperation(key, value, options, true), options);
     return { context, etag };
@@ -186,13 +181,7 @@ export class Store extends Handle {
   /** @type {api.Store['list']} */
   list(prefix = '', options = {}) {
     checkOptions('list', options);
-    const range = listQuery(prefix, options);
-    const { limit, r } = options;
-    if ((range.start ?? range.end ?? limit ?? r) !== undefined || range.reverse)
-      return this.#pages('list', range, false, options).keys;
-    const reply = new ListReply(copyKey);
-    call('list', range.prefix, () => this.#backend.cluster().list(range.prefix, reply));
-    return reply.keys;
+    return this.#pages('list', listQuery(prefix, options), false, options).keys;
   }
 
   /** @type {api.Store['entries']} */
@@ -271,9 +260,7 @@ export class Store extends Handle {
 
   /** @type {api.Store['keysOn']} */
   keysOn(name) {
-    const reply = new ListReply(copyKey);
-    call('keysOn', undefined, () => this.#backend.cluster().keysOn(nodeName(name), reply));
-    return reply.keys;
+    return call('keysOn', undefined, () => decodeKeys(this.#backend.cluster().keysOn(nodeName(name))));
   }
 
   get lastRoute() {
@@ -332,21 +319,6 @@ export class Store extends Handle {
   }
 
   /**
-   * @param {string} action
-   * @param {Key} key
-   * @param {string} [value]
-   */
-  #executeText(action, key, value) {
-    // The usual way has the errors for invalid keys.
-    if (typeof key !== 'string' || key === '') return undefined;
-    try {
-      return this.#backend.executeText(key, value);
-    } catch (thrown) {
-      throw toError(thrown, action, keyBytes('key', key));
-    }
-  }
-
-  /**
    * Makes a call after which any key may read differently.
    * @template T
    * @param {string} action
@@ -394,9 +366,8 @@ export class Store extends Handle {
   #toEntry(key, found, { merge = this.#merge }) {
     const { siblings = [] } = found;
     if (siblings.length < 2) return siblings.length === 0 ? undefined : new Entry(siblings[0], found);
-    const bytes = keyBytes('key', key);
-    if (!merge) throw siblingsError(bytes, found);
-    return mergedEntry(merge(toSiblings(found).values, decodeKey(bytes)), found);
+    if (!merge) throw siblingsError(key, found);
+    return mergedEntry(merge(toSiblings(found).values, decodeKey(key)), found);
   }
 
   /**

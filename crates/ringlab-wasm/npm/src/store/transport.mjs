@@ -2,6 +2,7 @@
 
 import { CLEARED, aborted } from '../client/errors.mjs';
 import { digestOf } from '../client/live-list.mjs';
+import { bytesOf } from '../client/value.mjs';
 import { nextTask } from '../host.mjs';
 import { Draft, exportSteps, importAtOnce, isFile, readFile } from './backup.mjs';
 import { Clears } from './clears.mjs';
@@ -9,7 +10,8 @@ import { ImportQueue } from './import-queue.mjs';
 import { listSteps, nextExpiry, readPatch } from './list-reader.mjs';
 import { CallOrder } from './order.mjs';
 import { Pacer } from './pacer.mjs';
-import { ListReply, decodeVersions, isFailure } from './reply.mjs';
+import { isFailure } from './reply.mjs';
+import { readPage, readWatched } from './request.mjs';
 import { runInTasks } from './steps.mjs';
 import { REAL_TIMERS, firstOf, timer, within } from './waiting.mjs';
 
@@ -52,8 +54,8 @@ export class StoreTransport {
 
   /** @type {NonNullable<Transport['executeNow']>} */
   executeNow(operation, quorum) {
-    if (!this.order.isIdle || !this.#requests.isIdle || this.#pacer.count()) return undefined;
-    return attempt(() => this.#backend.execute(operation, quorum));
+    if (!this.#requests.isIdle || this.#pacer.count()) return undefined;
+    return this.#executeOne(operation, quorum);
   }
 
   /** @type {Transport['list']} */
@@ -65,7 +67,7 @@ export class StoreTransport {
   async watch([{ key, after }], _waitMs, { signal }) {
     while (!signal?.aborted) {
       if (this.#backend.saved?.staleness) return { changes: [] };
-      const result = attempt(() => decodeVersions(this.#backend.cluster().readWatched(key)));
+      const result = attempt(() => readWatched(this.#backend.cluster(), key));
       if (result.error) return result;
       if ((result.etag ?? 'none') !== after) return this.respond({ changes: [{ index: 0, result }] });
       const deadline = nextExpiry([result]);
@@ -166,12 +168,11 @@ export class StoreTransport {
    */
   async clearInTurn(request) {
     this.clears.latest = this.clears.next(request);
-    const reply = new ListReply((key) => key.slice());
     let deleted = 0;
     const { error } = attempt(() => {
-      this.#backend.cluster().list(new Uint8Array(), reply);
-      for (const key of reply.keys) {
-        this.#backend.execute({ op: 'delete', key }, request);
+      const everything = { prefix: new Uint8Array(), reverse: false, values: false, limit: Infinity };
+      for (const key of this.#backend.list(everything, {}).keys) {
+        this.#backend.execute({ op: 'delete', key: bytesOf(key) }, request);
         deleted += 1;
       }
       return {};
@@ -223,11 +224,7 @@ export class StoreTransport {
    * @returns {Result[]}
    */
   executeAll(operations, request) {
-    return operations.map((operation) =>
-      this.clears.hasEnded(operation.startedAt, request.peer)
-        ? { error: CLEARED }
-        : attempt(() => this.#backend.execute(operation, request)),
-    );
+    return operations.map((operation) => this.#executeOne(operation, request));
   }
 
   /**
@@ -241,14 +238,20 @@ export class StoreTransport {
     return this.#pacer.count(keys)?.then(() => response) ?? response;
   }
 
+  /**
+   * @param {Operation} operation
+   * @param {Pick<Request, 'r' | 'w' | 'peer'>} request
+   * @returns {Result}
+   */
+  #executeOne(operation, request) {
+    if (this.clears.hasEnded(operation.startedAt, request.peer)) return { error: CLEARED };
+    return attempt(() => this.#backend.execute(operation, request));
+  }
+
   /** @type {Transport['list']} */
-  async #readPage({ prefix, start, end, reverse, values, limit, cursor }, { r }) {
-    const reply = new ListReply((key) => key.slice());
-    const page = attempt(() => {
-      const next = this.#backend.cluster().page(prefix, start, end, reverse, limit, cursor, r, values, reply);
-      return { keys: reply.keys, values: reply.found, cursor: next };
-    });
-    return this.respond(page, reply.keys.length);
+  async #readPage(query, { r }) {
+    const page = attempt(() => readPage(this.#backend.cluster(), query, r));
+    return this.respond(page, page.error ? 0 : page.keys.length);
   }
 
   /**

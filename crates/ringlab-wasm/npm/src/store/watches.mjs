@@ -1,6 +1,7 @@
 // The watches that wait for a change in a store. Waking one only makes it read its keys again.
 
 import { contains } from '../client/listing.mjs';
+import { keyName } from '../client/text.mjs';
 
 /** @import { Range } from '../client/listing.mjs' */
 /** @import { ListMark } from '../client/transport.js' */
@@ -23,11 +24,6 @@ export class Watches {
   #writes = 0;
   /** @type {Uint8Array[]} The keys of the latest writes, as a ring buffer. */
   #recent = [];
-
-  /** Whether a write must call `wakeKey`. */
-  get needsKeys() {
-    return this.#lists.size > 0 || this.#byKey.size > 0 || this.#epoch !== undefined;
-  }
 
   get revision() {
     return { epoch: (this.#epoch ??= crypto.getRandomValues(new Uint32Array(2)).join()), writes: this.#writes };
@@ -53,7 +49,7 @@ export class Watches {
    * @param {Waiter} waiter
    */
   add(key, waiter) {
-    const name = key.join();
+    const name = keyName(key);
     const waiters = this.#byKey.get(name) ?? new Set();
     this.#byKey.set(name, waiters.add(waiter));
     this.#earliest = Math.min(this.#earliest, waiter.deadline);
@@ -77,7 +73,7 @@ export class Watches {
   /** @param {Uint8Array} key */
   wakeKey(key) {
     if (this.#lists.size > 0) for (const { range, wake } of this.#lists) if (contains(range, key)) wake();
-    if (this.#byKey.size > 0) this.#byKey.get(key.join())?.forEach(({ wake }) => wake());
+    if (this.#byKey.size > 0) this.#byKey.get(keyName(key))?.forEach(({ wake }) => wake());
     if (this.#epoch === undefined) return;
     this.#recent[this.#writes % RECENT_MAX] = new Uint8Array(key);
     this.#writes += 1;

@@ -9,7 +9,7 @@ use crate::store::model::version::Siblings;
 use super::super::key_range::{KeyRange, has_value};
 use super::dead_bytes::Amount;
 use super::key_index::InlineKey;
-use super::ordered_keys::OrderedKeys;
+use super::ordered_keys::{OrderedKeys, live_keys};
 use super::sharded_map::{Range, ShardedMap};
 
 /// Estimated memory overhead per entry: the map slot and two allocations. Records are kept decoded,
@@ -100,8 +100,31 @@ impl Memtable {
     /// Returns the keys in `range` in ascending byte order, and whether each has a value.
     /// The first range overrides the second.
     pub(super) fn keys_in(&self, range: &KeyRange) -> [btree_map::Range<'_, InlineKey, bool>; 2] {
+        self.index_in(range, true)
+    }
+
+    /// Returns the keys in `range` that have a value, in its direction. No table may have any key.
+    pub(super) fn live_keys<'a>(
+        &'a self,
+        range: &KeyRange,
+    ) -> impl Iterator<Item = &'a [u8]> + use<'a> {
+        live_keys(self.index_in(range, false), range.reverse)
+    }
+
+    /// Takes a deleted key out of the index, so that listings need not pass it. No table may have the key.
+    pub(super) fn unlist(&mut self, key: &Key) {
+        self.ordered.remove(key.bytes(), false);
+    }
+
+    /// If the index has to be built, it gets the keys without a value only if `needs_deleted`.
+    fn index_in(
+        &self,
+        range: &KeyRange,
+        needs_deleted: bool,
+    ) -> [btree_map::Range<'_, InlineKey, bool>; 2] {
         let entries = self.entries.iter();
         let keys = entries.map(|(key, entry)| (key.bytes().into(), has_value(&entry.record)));
+        let keys = keys.filter(|&(_, has_value)| has_value || needs_deleted);
         let start = &range.start[..];
         // `BTreeMap::range` panics if the end is below the start.
         let end = range.end.as_deref().map(|end| end.max(start));

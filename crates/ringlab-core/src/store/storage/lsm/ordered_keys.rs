@@ -3,11 +3,14 @@
 //! The first ordered listing builds this index. Clones share it, whichever of them builds it, and each
 //! keeps its own first changes apart.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, btree_map};
 use std::sync::{Arc, OnceLock};
 
+use super::Lsm;
 use super::key_index::InlineKey;
 use crate::sorted::collect_tree;
+use crate::store::storage::KeyRange;
+use crate::store::storage::disk::Disk;
 
 /// The number of changed keys at which a clone stops sharing.
 const CHANGES_MAX: usize = 256;
@@ -68,6 +71,48 @@ impl OrderedKeys {
             collect_tree(unchanged.chain(self.originals.iter().cloned()))
         });
         [&self.changes, shared]
+    }
+}
+
+/// Merges a range of each of the [layers](OrderedKeys::layers) into the keys that have a value.
+pub(super) fn live_keys(
+    mut layers: [btree_map::Range<'_, InlineKey, bool>; 2],
+    reverse: bool,
+) -> impl Iterator<Item = &[u8]> {
+    let mut advance = move |layer: usize| match reverse {
+        true => layers[layer].next_back(),
+        false => layers[layer].next(),
+    };
+    let (mut changed, mut shared) = (advance(0), advance(1));
+    std::iter::from_fn(move || {
+        loop {
+            let is_shared_first = match (changed, shared) {
+                (Some((one, _)), Some((other, _))) if one == other => {
+                    shared = advance(1);
+                    false
+                }
+                (Some((one, _)), Some((other, _))) => (other < one) != reverse,
+                (changed, _) => changed.is_none(),
+            };
+            let (key, &has_value) = match is_shared_first {
+                true => std::mem::replace(&mut shared, advance(1))?,
+                false => std::mem::replace(&mut changed, advance(0))?,
+            };
+            if has_value {
+                return Some(&key[..]);
+            }
+        }
+    })
+}
+
+impl<D: Disk> Lsm<D> {
+    /// Returns the keys in `range` that have a value, which may have expired. The engine must be in memory.
+    pub(crate) fn live_keys<'a>(
+        &'a self,
+        range: &KeyRange,
+    ) -> impl Iterator<Item = &'a [u8]> + use<'a, D> {
+        debug_assert!(self.is_in_memory());
+        self.memtable.live_keys(range)
     }
 }
 

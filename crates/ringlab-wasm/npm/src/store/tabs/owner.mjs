@@ -1,5 +1,6 @@
 // The elected owner of a store: it loads the data, and runs the calls of all peers.
 
+import { bytesOf } from '../../client/value.mjs';
 import { hasStopped } from '../../instance.mjs';
 import { Backend } from '../backend.mjs';
 import { LEASE_MS } from '../saved/database.mjs';
@@ -158,7 +159,11 @@ export class Owner {
     // The caller keeps the time.
     const request = { address: 0, timeout: Infinity, signal: cancel?.signal, r, w, durability, peer };
     if (task.method === 'execute') return transport.execute(task.operations, request);
-    if (task.method === 'list') return transport.list(task.query, request);
+    if (task.method === 'list') {
+      const page = await transport.list(task.query, request);
+      // In the protocol, a page's keys are bytes.
+      return page.error ? page : { ...page, keys: page.keys.map(bytesOf) };
+    }
     if (task.method === 'clear') return transport.clear({ ...request, startedAt: task.startedAt });
     if (task.method === 'export') return transport.export(task.prefix, { ...request, onProgress: this.#onProgress });
     if (task.method === 'import') {
