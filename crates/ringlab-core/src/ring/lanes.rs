@@ -69,8 +69,9 @@ const EACH_LANE: u64 = 0x0001_0001_0001_0001;
 #[inline]
 fn word(lanes: &Lanes, number: usize) -> u64 {
     let (words, _) = lanes.as_chunks::<4>();
-    let lanes = words[number].iter().rev();
-    lanes.fold(0, |word, &lane| word << u16::BITS | u64::from(lane))
+    // This compiles to one load. A loop would stay a loop in a build that is optimized for size.
+    let [a, b, c, d] = words[number];
+    u64::from(a) | u64::from(b) << 16 | u64::from(c) << 32 | u64::from(d) << 48
 }
 
 /// Compares four lanes per word. After a biased subtraction, the bit above the value is set in each

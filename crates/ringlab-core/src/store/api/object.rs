@@ -78,12 +78,12 @@ impl Object {
 
     /// Decodes the distinct ones among `values`.
     pub(crate) fn decode_all<'a>(values: impl Iterator<Item = &'a Value>) -> ApiResult<Vec<Self>> {
-        let decode = |value: &Value| {
-            Self::decode(Bytes::from_owner(Shared(value.clone())), value.expires_at())
-        };
-        Ok(Self::distinct(
-            values.map(decode).collect::<ApiResult<_>>()?,
-        ))
+        let mut objects = Vec::new();
+        for value in values {
+            let stored = Bytes::from_owner(Shared(value.clone()));
+            objects.push(Self::decode(stored, value.expires_at())?);
+        }
+        Ok(Self::distinct(objects))
     }
 
     /// Returns the value to store.
@@ -92,10 +92,11 @@ impl Object {
     ///
     /// Fails if the content type, or the value together with it, is too long.
     pub fn encode(&self) -> ApiResult<Value> {
-        let stored = envelope::encode(&self.content_type, &self.bytes).ok_or_else(|| {
-            ApiError::bad_request("the content type exceeds 255 bytes; shorten it")
-        })?;
-        let value = Value::new(&stored).map_err(|error| Refusal::ValueTooLarge {
+        let stored = envelope::with_parts(&self.content_type, &self.bytes, Value::from_parts)
+            .ok_or_else(|| {
+                ApiError::bad_request("the content type exceeds 255 bytes; shorten it")
+            })?;
+        let value = stored.map_err(|error| Refusal::ValueTooLarge {
             bytes: error.bytes,
             limit: VALUE_BYTES_MAX as u64,
         })?;

@@ -99,11 +99,12 @@ impl Sibling<'_> {
             .get(..4)
             .and_then(|start| decode_value(start).ok());
         let start = start.unwrap_or_default();
-        let stored = envelope::encode(&self.content_type, &start).ok_or_else(|| {
+        let length = |parts: &[&[u8]]| parts.iter().map(|part| part.len()).sum::<usize>();
+        let stored = envelope::with_parts(&self.content_type, &start, length).ok_or_else(|| {
             ApiError::bad_request("the content type exceeds 255 bytes; shorten it")
         })?;
         let value_bytes = self.value.trim_end_matches('=').len() as u64 * 3 / 4;
-        Ok((stored.len() - start.len()) as u64 + value_bytes)
+        Ok((stored - start.len()) as u64 + value_bytes)
     }
 
     pub(super) fn decode(&self) -> ApiResult<Object> {

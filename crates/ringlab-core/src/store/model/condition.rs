@@ -75,9 +75,23 @@ impl ETag {
     /// Returns the tag as hexadecimal digits. Every response needs them, and `format!` with zero padding
     /// is several times as slow.
     pub(crate) fn digits(self) -> [u8; HEX_DIGITS] {
-        let digit = |index: usize| (self.0 >> (4 * (HEX_DIGITS - 1 - index))) as usize % 16;
-        std::array::from_fn(|index| b"0123456789abcdef"[digit(index)])
+        let mut digits = [0; HEX_DIGITS];
+        let (words, _) = digits.as_chunks_mut();
+        words[0] = hex_digits((self.0 >> 32) as u32);
+        words[1] = hex_digits(self.0 as u32);
+        digits
     }
+}
+
+/// Converts all eight digits at once, each in one byte of a word.
+const fn hex_digits(number: u32) -> [u8; 8] {
+    const EACH: u64 = 0x0101_0101_0101_0101;
+    let number = number as u64;
+    let pairs = (number | number << 16) & 0x0000_ffff_0000_ffff;
+    let bytes = (pairs | pairs << 8) & 0x00ff_00ff_00ff_00ff;
+    let digits = (bytes | bytes << 4) & (0x0f * EACH);
+    let is_letter = (digits + 6 * EACH) >> 4 & EACH;
+    (digits + b'0' as u64 * EACH + is_letter * (b'a' - b'0' - 10) as u64).to_be_bytes()
 }
 
 impl fmt::Display for ETag {
@@ -90,11 +104,44 @@ impl FromStr for ETag {
     type Err = InvalidETag;
 
     fn from_str(text: &str) -> Result<Self, InvalidETag> {
-        let is_digit = |byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
-        let is_canonical = text.len() == HEX_DIGITS && text.bytes().all(is_digit);
-        if !is_canonical {
+        if text.len() != HEX_DIGITS {
             return Err(InvalidETag);
         }
-        u64::from_str_radix(text, 16).map(Self).or(Err(InvalidETag))
+        let mut number = 0;
+        for byte in text.bytes() {
+            // Unlike a comparison for each range, this has no branch that depends on the digit.
+            let digit = ((byte & 0xf) + 9 * (byte >> 6)) & 0xf;
+            if b"0123456789abcdef"[usize::from(digit)] != byte {
+                return Err(InvalidETag);
+            }
+            number = number << 4 | u64::from(digit);
+        }
+        Ok(Self(number))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+
+    #[test]
+    fn a_tag_has_the_digits_that_std_gives() {
+        for number in [0, u64::MAX, 0x0123_4567_89ab_cdef, 0xfedc_ba98_7654_3210] {
+            let text = format!("{number:016x}");
+            assert_eq!(ETag(number).to_string(), text);
+            assert_eq!(text.parse(), Ok(ETag(number)));
+        }
+    }
+
+    #[test]
+    fn only_sixteen_lowercase_digits_are_a_tag() {
+        for last in '\0'..='\u{ff}' {
+            let is_tag = format!("{last:0>16}").parse::<ETag>().is_ok();
+            assert_eq!(is_tag, matches!(last, '0'..='9' | 'a'..='f'), "{last:?}");
+        }
+        assert_eq!("00000000000000é".parse::<ETag>(), Err(InvalidETag));
     }
 }

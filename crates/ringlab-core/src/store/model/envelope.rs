@@ -8,8 +8,6 @@
 //! No UTF-8 text contains F5. Version 2 is taken by the server's Valkey gateway. Version 3 has the
 //! layout of version 1, and marks a value that release 0.3.0 wrote again only to move its deadline.
 
-use std::borrow::Cow;
-
 /// The first bytes of every envelope.
 pub const MAGIC: &[u8] = b"\xF5RL";
 /// The content type of a value that was stored without one.
@@ -17,9 +15,13 @@ pub const DEFAULT_TYPE: &str = "application/octet-stream";
 const VERSION: u8 = 1;
 const RENEWAL_VERSION: u8 = 3;
 
-/// Returns the stored form of `bytes`, or `None` if the content type exceeds 255 bytes.
-#[must_use]
-pub(crate) fn encode<'a>(content_type: &str, bytes: &'a [u8]) -> Option<Cow<'a, [u8]>> {
+/// Calls `f` with the parts of the stored form of `bytes`. Returns `None` if the content type exceeds 255
+/// bytes.
+pub(crate) fn with_parts<R>(
+    content_type: &str,
+    bytes: &[u8],
+    f: impl FnOnce(&[&[u8]]) -> R,
+) -> Option<R> {
     // An export spells the default type out, which must not make the value larger on import.
     let content_type = match content_type {
         DEFAULT_TYPE => &[],
@@ -28,11 +30,9 @@ pub(crate) fn encode<'a>(content_type: &str, bytes: &'a [u8]) -> Option<Cow<'a, 
     let length = u8::try_from(content_type.len()).ok()?;
     // Untyped bytes need no envelope unless they look like one, and so can use the whole limit.
     Some(if content_type.is_empty() && !bytes.starts_with(MAGIC) {
-        bytes.into()
+        f(&[bytes])
     } else {
-        [MAGIC, &[VERSION, length], content_type, bytes]
-            .concat()
-            .into()
+        f(&[MAGIC, &[VERSION, length], content_type, bytes])
     })
 }
 

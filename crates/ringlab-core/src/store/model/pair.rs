@@ -91,15 +91,37 @@ impl Value {
     ///
     /// Returns [`ValueTooLong`] if `bytes` exceeds [`VALUE_BYTES_MAX`].
     pub fn new(bytes: &[u8]) -> Result<Self, ValueTooLong> {
-        if bytes.len() > VALUE_BYTES_MAX {
-            return Err(ValueTooLong {
-                bytes: bytes.len() as u64,
-            });
-        }
+        Self::check_length(bytes.len())?;
         Ok(Self {
             bytes: bytes.into(),
             expires_at: None,
         })
+    }
+
+    /// Like [`Self::new`] with the concatenation of `parts`, which it copies only once.
+    pub(crate) fn from_parts(parts: &[&[u8]]) -> Result<Self, ValueTooLong> {
+        let length = parts.iter().map(|part| part.len()).sum();
+        Self::check_length(length)?;
+        let mut bytes = Arc::from_iter(std::iter::repeat_n(0, length));
+        let mut rest = Arc::get_mut(&mut bytes).expect("the bytes are not shared yet");
+        for part in parts {
+            let (filled, after) = rest.split_at_mut(part.len());
+            filled.copy_from_slice(part);
+            rest = after;
+        }
+        Ok(Self {
+            bytes,
+            expires_at: None,
+        })
+    }
+
+    const fn check_length(length: usize) -> Result<(), ValueTooLong> {
+        if length > VALUE_BYTES_MAX {
+            return Err(ValueTooLong {
+                bytes: length as u64,
+            });
+        }
+        Ok(())
     }
 
     /// Sets the deadline, in milliseconds since the Unix epoch, from which reads treat the value as
