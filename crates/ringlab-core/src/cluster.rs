@@ -6,8 +6,9 @@ mod gc;
 mod lineage;
 mod changes;
 mod keys;
+mod listing;
 mod shared;
-pub(crate) mod plain;
+pub(crate) mod record;
 mod requests;
 #[cfg(feature = "serde")]
 pub(crate) mod backup;

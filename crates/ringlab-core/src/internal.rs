@@ -36,7 +36,7 @@ pub mod cluster {
     #[cfg(feature = "serde")]
     pub use crate::cluster::backup::{Export, Import};
     pub use crate::cluster::driver::{Driver, Interceptor};
-    pub use crate::cluster::plain::Record;
+    pub use crate::cluster::record::Record;
 }
 
 /// The tests that every storage engine must pass.

@@ -1,11 +1,9 @@
 //! Reads, writes and lists keys, by the rules in [`api`].
 
-mod listing;
-
 use std::time::{Duration, SystemTime};
 
 use super::driver::CLUSTER_ID;
-use super::plain::Record;
+use super::record::Record;
 use super::{Cluster, Route};
 use crate::kv::{
     Bytes, Code, Count, Entry, IncrementOptions, ListOptions, Page, ReadOptions, Result,

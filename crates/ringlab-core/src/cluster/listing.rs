@@ -4,8 +4,8 @@
 //! merges. Here every node is at hand, so a listing walks their indexes side by side, and reads only the
 //! records that it returns. `cluster/tests/listing.rs` checks that both ways give the same entries.
 
-use super::super::Cluster;
-use super::super::plain::Record;
+use super::Cluster;
+use super::record::Record;
 use crate::kv::{ListOptions, Result};
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
