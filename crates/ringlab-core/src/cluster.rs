@@ -10,6 +10,7 @@ mod listing;
 mod shared;
 pub(crate) mod record;
 mod requests;
+mod route;
 #[cfg(feature = "serde")]
 pub(crate) mod backup;
 #[cfg(feature = "serde")]
@@ -35,7 +36,8 @@ use self::gc::Collector;
 use self::lineage::Lineage;
 pub use self::membership::Moved;
 pub use self::moves::KeyMove;
-pub use self::requests::Route;
+use self::route::LastRoute;
+pub use self::route::Route;
 pub use self::shared::SharedCluster;
 use crate::ring::NodeId;
 use crate::ring::hash_ring::HashRing;
@@ -103,9 +105,7 @@ pub struct Cluster {
     collector: Collector,
     lineage: Lineage,
     changes: Changes,
-    /// The route of the latest request if `has_route`, and otherwise kept for its capacity.
-    route: Route,
-    has_route: bool,
+    route: LastRoute,
     /// When the clock started, since 1970.
     start: Duration,
 }

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use super::clock::{CLOCK_MAX, START};
 use super::driver::Driver;
 use super::membership::check_size;
-use super::{Cluster, Route};
+use super::{Cluster, LastRoute};
 use crate::kv::Result;
 use crate::ring::NodeId;
 use crate::ring::hash_ring::{HashRing, HashRingBuilder, Node};
@@ -135,13 +135,12 @@ impl Cluster {
             placement: layout.placement().clone(),
             version: layout.stage().version,
             settings,
-            route: Route::EMPTY,
+            route: LastRoute::default(),
             sequencer: Default::default(),
             replicas_agree: false,
             collector: Default::default(),
             lineage: Default::default(),
             changes: Default::default(),
-            has_route: false,
             start,
         };
         cluster.driver.skip(start);

@@ -149,7 +149,7 @@ impl Cluster {
         by: i64,
         options: IncrementOptions,
     ) -> Result<Count> {
-        self.has_route = false;
+        self.route.clear();
         let increment = options.into_increment(key.as_ref(), by)?;
         let update = self.run_update(Update::increments(vec![increment]))?;
         let counted = update.into_counts().remove(0)?;
@@ -178,7 +178,7 @@ impl Cluster {
         ttl: Duration,
         options: TouchOptions,
     ) -> Result<Option<SystemTime>> {
-        self.has_route = false;
+        self.route.clear();
         let touch = options.into_touch(key.as_ref(), ttl)?;
         let update = self.run_update(Update::touch(touch))?;
         Ok(update.expires_at().and_then(system_time))
@@ -198,12 +198,8 @@ impl Cluster {
     /// # Ok::<(), ringlab::kv::Error>(())
     /// ```
     #[must_use]
-    pub const fn last_route(&self) -> Option<&Route> {
-        if self.has_route {
-            Some(&self.route)
-        } else {
-            None
-        }
+    pub fn last_route(&self) -> Option<&Route> {
+        self.route.name_with(&self.ring)
     }
 
     /// Adds the options with which a failed `operation` would find its quorum.

@@ -178,6 +178,8 @@ impl Cluster {
             self.driver.stop(*id);
             self.crashed.remove(id);
         }
+        // The new ring may lack the names of the latest route.
+        self.route.name_with(&self.ring);
         self.previous_ring = Some(std::mem::replace(&mut self.ring, after));
         self.placement = change.after;
         self.version = version;

@@ -84,7 +84,7 @@ impl Record {
 impl Cluster {
     /// Like [`Self::read_with`].
     pub fn read_record(&mut self, key: &[u8], options: &ReadOptions) -> Result<Record> {
-        self.has_route = false;
+        self.route.clear();
         check_key(key)?;
         let quorum = options.quorum()?;
         let request = DEPLOYMENT.read_request(key, quorum)?;
@@ -102,9 +102,9 @@ impl Cluster {
     pub fn read_watched(&mut self, key: &[u8]) -> Result<Record> {
         let request = DEPLOYMENT.watch_request(key, self.placement.sizes)?;
         let token = request.command().key().token();
-        let last = (self.route.clone(), self.has_route);
+        let last = std::mem::take(&mut self.route);
         let siblings = self.request(request);
-        (self.route, self.has_route) = last;
+        self.route = last;
         Ok(siblings.map(|siblings| Record { token, siblings })?)
     }
 
@@ -116,7 +116,7 @@ impl Cluster {
         value: Option<&[u8]>,
         options: WriteOptions,
     ) -> Result<Option<Record>> {
-        self.has_route = false;
+        self.route.clear();
         let operation = options.into_operation(key, value)?;
         let request = DEPLOYMENT.request(&operation)?;
         let token = request.command().key().token();

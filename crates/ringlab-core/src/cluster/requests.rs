@@ -7,32 +7,10 @@ use crate::kv::Code;
 use crate::ring::NodeId;
 use crate::store::api::{ApiError, ApiResult};
 use crate::store::model::health::Health;
-use crate::store::model::quorum::Fallback;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::RequestKind;
 use crate::store::{Client, Fitness, Input, Next, Outcome, Request, RequestId};
 use crate::time::Instant;
-
-/// The nodes that served a request.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Route {
-    /// The node that took the request: the key's first running replica, if there is one.
-    pub coordinator: String,
-    /// The replicas whose answers counted towards the quorum. A write also reaches the others that
-    /// are running.
-    pub replicas: Vec<String>,
-    /// The nodes that answered in place of a replica, if the setting `strictness` is `sloppy`.
-    pub fallbacks: Vec<String>,
-}
-
-impl Route {
-    pub(super) const EMPTY: Self = Self {
-        coordinator: String::new(),
-        replicas: Vec::new(),
-        fallbacks: Vec::new(),
-    };
-}
 
 impl Cluster {
     /// Carries out a request, and returns the key's record.
@@ -74,7 +52,7 @@ impl Cluster {
         let outcome = self.driver.call_directly(coordinator, &mut request);
         let outcome = outcome.or_else(|| self.send(coordinator, request));
         client.handle_reply(&mut self.sequencer, outcome);
-        self.record_route(coordinator, client.outcome());
+        self.route.record(coordinator, client.outcome());
     }
 
     pub(super) fn send(&mut self, coordinator: NodeId, request: Request) -> Option<Outcome> {
@@ -101,35 +79,5 @@ impl Cluster {
         let is_down = |&id: &NodeId| node.health(id) == Health::Down;
         let has_detected = !self.crashed.is_empty() && self.crashed.keys().all(is_down);
         self.driver.fire_for_request(has_detected, end)
-    }
-
-    fn record_route(&mut self, coordinator: NodeId, outcome: Option<&Outcome>) {
-        let (replicas, fallbacks): (&[NodeId], &[Fallback]) = match outcome {
-            Some(Outcome::Stored(answer) | Outcome::Values(answer)) => {
-                (&answer.replicas, &answer.fallbacks)
-            }
-            Some(Outcome::QuorumUnreachable {
-                replicas,
-                fallbacks,
-                ..
-            }) => (replicas, fallbacks),
-            Some(Outcome::Refused(_)) | None => (&[], &[]),
-        };
-        let name = |id| self.ring.name(id).unwrap_or_default();
-        name(coordinator).clone_into(&mut self.route.coordinator);
-        overwrite(&mut self.route.replicas, replicas.iter().copied().map(name));
-        overwrite(
-            &mut self.route.fallbacks,
-            fallbacks.iter().map(|other| name(other.node)),
-        );
-        self.has_route = true;
-    }
-}
-
-/// Replaces the strings of `list`, reusing their allocations.
-fn overwrite<'a>(list: &mut Vec<String>, names: impl ExactSizeIterator<Item = &'a str>) {
-    list.resize_with(names.len(), String::new);
-    for (slot, name) in list.iter_mut().zip(names) {
-        name.clone_into(slot);
     }
 }
