@@ -68,6 +68,34 @@ function order(Store) {
     assert.deepEqual([store.get('aborted'), [...store.get('kept').bytes]], [undefined, [1]]);
   });
 
+  check('store client: puts that wait keep their long strings apart', async () => {
+    const store = new Store();
+    const [db, texts] = [store.connect(), ['a', 'é'].map((letter) => letter.repeat(100))];
+    await Promise.all([db.batch(puts(1001)), ...texts.map((text) => db.put(text[0], text))]);
+    assert.deepEqual([store.get('a').text(), store.get('é').text()], texts);
+  });
+
+  check('store client: an update calls its function later, and close() waits for it', async () => {
+    const store = new Store();
+    const db = store.connect();
+    let text = 'early';
+    const updates = [db.update('a', () => text), db.update('b', () => nextTask(text))];
+    text = 'late';
+    await Promise.all([db.close(), db.close()]);
+    assert.deepEqual(store.list(), ['a', 'b']);
+    assert.deepEqual(
+      (await Promise.all(updates)).map((entry) => entry.text()),
+      ['late', 'late'],
+    );
+  });
+
+  check('store client: an update does not overtake puts that wait for their `concurrency`', async () => {
+    const db = new Store().connect({ concurrency: 1 });
+    const earlier = [db.batch(puts(1)), db.put('k', 'first'), db.put('k', 'second')];
+    assert.equal((await db.update('k', (old) => `${old.text()}, third`)).text(), 'second, third');
+    await Promise.all(earlier);
+  });
+
   check('store client: a clear or a replacing import ends the batches and updates before it', async () => {
     const empty = new Store().export();
     for (const end of [(store) => store.connect().clear(), (store) => store.import(empty, { replace: true })]) {
@@ -99,6 +127,22 @@ function bytes(Store, require) {
     const methods = 'get siblings put delete increment touch list entries page export import'.split(' ');
     await checkBytes(new Store(), methods);
     await checkBytes(new Store().connect(), [...methods, 'update', 'watch', 'watchEntries', 'batch']);
+  });
+
+  check('store client: a page can mix keys in ASCII, in UTF-8 and in neither, and values of any size', async () => {
+    const db = new Store().connect();
+    const names = ['a', 'b'.repeat(16_384), 'cé', 'd', '\uFEFFe', Uint8Array.of(0xff)];
+    const values = [0, 1, 5000, 1 << 20, 3, 200].map((length, index) => new Uint8Array(length).fill(index));
+    for (const [index, name] of names.entries()) await db.update(name, () => values[index]);
+    for (const pageSize of [1, 4, 1000]) {
+      assert.deepEqual(await Array.fromAsync(db.list('', { pageSize, reverse: true })), names.toReversed());
+      const entries = await Array.fromAsync(db.entries('', { pageSize }));
+      assert.deepEqual(
+        entries.map(({ key, bytes }) => [key, bytes]),
+        names.map((name, index) => [name, values[index]]),
+      );
+      for (const entry of entries) assert.deepEqual(entry, Object.assign(await db.get(entry.key), { key: entry.key }));
+    }
   });
 
   check('store client: buffers, other views and the simulated cluster follow the same rule', async () => {

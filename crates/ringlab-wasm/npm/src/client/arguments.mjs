@@ -175,23 +175,38 @@ export function listQuery(prefix, { start, end, reverse = false }) {
 }
 
 /**
- * @param {unknown} key
+ * Creates an operation with every field. The code that runs operations is quickest if all have the same shape.
+ * @param {Operation['op']} op
+ * @param {Uint8Array} key
  * @returns {Operation}
  */
+export function newOperation(op, key) {
+  return {
+    op,
+    key,
+    value: undefined,
+    contentType: undefined,
+    ttl: undefined,
+    expiresAt: undefined,
+    context: undefined,
+    ifMatch: undefined,
+    ifAbsent: undefined,
+    by: undefined,
+    startedAt: undefined,
+  };
+}
+
+/** @param {unknown} key */
 export function getOperation(key) {
-  return { op: 'get', key: keyBytes('key', key) };
+  return newOperation('get', keyBytes('key', key));
 }
 
 /**
  * @param {unknown} key
  * @param {Precondition} precondition
- * @returns {Operation}
  */
-export function deleteOperation(key, { context, ifMatch, ifAbsent }) {
-  if (context ? ifMatch || ifAbsent : ifMatch && ifAbsent) {
-    throw new ClientError('invalid_argument', 'a write takes only one of context, ifMatch and ifAbsent');
-  }
-  return { op: 'delete', key: keyBytes('key', key), context, ifMatch, ifAbsent };
+export function deleteOperation(key, precondition) {
+  return writeOperation('delete', key, precondition);
 }
 
 /**
@@ -199,40 +214,70 @@ export function deleteOperation(key, { context, ifMatch, ifAbsent }) {
  * @param {unknown} data
  * @param {Precondition & ValueOptions} options
  * @param {boolean} [mayBorrow] See `toBytes`.
- * @returns {Operation & { value: Uint8Array, contentType: string }}
  */
 export function putOperation(key, data, options, mayBorrow) {
-  const { value, contentType } = encodeData('the value', data, mayBorrow);
+  const { value, contentType } = encodeValue(data, mayBorrow);
+  const put = writeOperation('put', key, options);
+  put.value = value;
+  put.contentType = options.contentType ?? contentType;
+  put.ttl = options.ttl;
+  return put;
+}
+
+/**
+ * Like `encodeData`, but also checks the size.
+ * @param {unknown} data
+ * @param {boolean} [mayBorrow]
+ */
+export function encodeValue(data, mayBorrow) {
+  const encoded = encodeData('the value', data, mayBorrow);
   // The server would close the connection during the upload, which leaves the outcome unknown.
-  if (value.length > VALUE_BYTES_MAX) {
+  if (encoded.value.length > VALUE_BYTES_MAX) {
     const limit = `the limit is ${VALUE_BYTES_MAX} (1 MiB) with its content type`;
     throw new ClientError(
       'too_large',
-      `the value has ${value.length} bytes; ${limit}, so split it across several keys`,
+      `the value has ${encoded.value.length} bytes; ${limit}, so split it across several keys`,
     );
   }
-  // Spreading the object instead takes V8 as long as a whole put in `ringlab/store`.
-  const { key: bytes, context, ifMatch, ifAbsent } = deleteOperation(key, options);
-  return {
-    op: 'put',
-    key: bytes,
-    context,
-    ifMatch,
-    ifAbsent,
-    value,
-    contentType: options.contentType ?? contentType,
-    ttl: options.ttl,
-  };
+  return encoded;
+}
+
+/**
+ * @param {'put' | 'delete'} op
+ * @param {unknown} key
+ * @param {Precondition} precondition
+ */
+function writeOperation(op, key, { context, ifMatch, ifAbsent }) {
+  if (context ? ifMatch || ifAbsent : ifMatch && ifAbsent) {
+    throw new ClientError('invalid_argument', 'a write takes only one of context, ifMatch and ifAbsent');
+  }
+  const write = newOperation(op, keyBytes('key', key));
+  write.context = context;
+  write.ifMatch = ifMatch;
+  write.ifAbsent = ifAbsent;
+  return write;
+}
+
+/**
+ * @param {unknown} key
+ * @param {{ by?: number, ttl?: number }} options
+ */
+export function incrementOperation(key, { by, ttl }) {
+  const increment = newOperation('increment', keyBytes('key', key));
+  increment.by = by;
+  increment.ttl = ttl;
+  return increment;
 }
 
 /**
  * @param {unknown} key
  * @param {{ ttl?: number }} options
- * @returns {Operation}
  */
 export function touchOperation(key, { ttl }) {
   if (ttl === undefined) throw new ClientError('invalid_argument', 'touch needs the option `ttl`, in seconds');
-  return { op: 'touch', key: keyBytes('key', key), ttl };
+  const touch = newOperation('touch', keyBytes('key', key));
+  touch.ttl = ttl;
+  return touch;
 }
 
 /**

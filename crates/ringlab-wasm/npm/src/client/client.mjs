@@ -6,9 +6,12 @@ import {
   batchOperation,
   checkOptions,
   deleteOperation,
+  encodeValue,
   getOperation,
+  incrementOperation,
   keyBytes,
   listQuery,
+  newOperation,
   putOperation,
   touchOperation,
 } from './arguments.mjs';
@@ -22,13 +25,13 @@ import { LiveList } from './live-list.mjs';
 import { OwnWrites } from './own-writes.mjs';
 import { link } from './semaphore.mjs';
 import { Sender, isTransient } from './sender.mjs';
+import { keyName } from './text.mjs';
 import { Turns, isPromise } from './turns.mjs';
 import { Entry, decodeKey } from './value.mjs';
 import { Watcher } from './watcher.mjs';
 
 /** @import * as api from '../client.js' */
-/** @import { Failed, Failure, ListItem, Operation, Request, Result, Scope, Success, Suspend, Transport } from './transport.js' */
-/** @import { Turn } from './turns.mjs' */
+/** @import { Failed, Failure, ListItem, Operation, Request, Result, Scope, Sibling, Success, Suspend, Transport } from './transport.js' */
 
 /** @typedef {ReturnType<typeof listQuery>} Range */
 /**
@@ -88,57 +91,61 @@ export class Client {
   async get(key, options = {}) {
     checkOptions('get', options);
     const operation = getOperation(key);
-    return this.#toEntry(operation.key, await this.#send('get', operation, options), options);
+    return this.#send('get', operation, options, (found) => this.#toEntry(operation.key, found, options));
   }
 
   /** @type {api.Client['siblings']} */
   async siblings(key, options = {}) {
     checkOptions('siblings', options);
-    return toSiblings(await this.#send('get', getOperation(key), options));
+    return this.#send('get', getOperation(key), options, toSiblings);
   }
 
   /** @type {api.Client['put']} */
   async put(key, value, options = {}) {
     checkOptions('put', options);
-    const { context, etag } = await this.#send('put', putOperation(key, value, options, true), options);
-    return { context, etag };
+    return this.#send('put', putOperation(key, value, options, true), options, ({ context, etag }) => ({
+      context,
+      etag,
+    }));
   }
 
   /** @type {api.Client['delete']} */
   async delete(key, options = {}) {
     checkOptions('delete', options);
-    await this.#send('delete', deleteOperation(key, options), options);
+    return this.#send('delete', deleteOperation(key, options), options, () => undefined);
   }
 
   /** @type {api.Client['update']} */
   async update(key, change, options = {}) {
     checkOptions('update', options);
     if (typeof change !== 'function') throw invalidArgument('the second argument of update', 'a function', change);
-    const [read, { order }, limits] = [getOperation(key), this.#transport, this.#sender.limitsOf(options)];
+    const read = getOperation(key);
+    const name = keyName(read.key);
+    const { order } = this.#transport;
     read.startedAt = order?.now();
-    /** @param {Suspend} suspend */
-    const run = async (suspend) => {
-      const turn = await this.#turns.take(read.key, limits);
-      if ('code' in turn) throw requestError('update', read.key, turn);
-      try {
-        return await this.#update(read, change, turn, suspend, options);
-      } catch (error) {
-        // An update that began before a clear ends with it. It must neither see nor replace what is written afterwards.
-        if (wasCleared(error)) return undefined;
-        throw error;
-      } finally {
-        turn.end();
-      }
+    this.#beginCall();
+    let write = this.#ownWrites.begin([read.key]);
+    /** @type {Suspend} While the update awaits the application, it is no write in progress. That may be waiting for a watch. */
+    const release = (result) => {
+      if (!isPromise(result)) return result;
+      this.#ownWrites.end(write);
+      return Promise.resolve(result).then((value) => {
+        write = this.#ownWrites.begin([read.key]);
+        return value;
+      });
     };
-    return this.#call(async () => {
-      const outcome = await this.#ownWrites.run([read.key], (release) =>
-        order
-          ? order.runUpdate(read, this, limits, (suspend) => run((result) => release(suspend(result))))
-          : run(release),
-      );
+    try {
+      const outcome = await (order
+        ? order.runUpdate(read, name, this, this.#sender.limitsOf(options), (suspend) =>
+            this.#update(read, name, change, (result) => release(suspend(result)), options),
+          )
+        : this.#update(read, name, change, release, options));
       if (outcome && 'error' in outcome) throw requestError('update', read.key, outcome.error);
       return outcome;
-    });
+    } finally {
+      this.#ownWrites.end(write);
+      this.#endCall();
+    }
   }
 
   /**
@@ -148,19 +155,15 @@ export class Client {
    */
   async increment(key, options = {}) {
     checkOptions('increment', options);
-    const { count, expiresAt } = await this.#send(
-      'increment',
-      { op: 'increment', key: keyBytes('key', key), by: options.by, ttl: options.ttl },
-      options,
+    return this.#send('increment', incrementOperation(key, options), options, ({ count, expiresAt }) =>
+      options.withExpiry ? { value: count, expiresAt } : count,
     );
-    return options.withExpiry ? { value: count, expiresAt } : count;
   }
 
   /** @type {api.Client['touch']} */
   async touch(key, options) {
     checkOptions('touch', options);
-    const { expiresAt } = await this.#send('touch', touchOperation(key, options), options);
-    return expiresAt !== undefined;
+    return this.#send('touch', touchOperation(key, options), options, ({ expiresAt }) => expiresAt !== undefined);
   }
 
   /** @type {api.Client['list']} */
@@ -290,14 +293,22 @@ export class Client {
    * @param {() => Promise<T>} task
    */
   async #call(task) {
-    this.#checkOpen();
-    this.#calls += 1;
+    this.#beginCall();
     try {
       return await task();
     } finally {
-      this.#calls -= 1;
-      if (this.#calls === 0 && this.#isClosed) for (const resolve of this.#onIdle) resolve();
+      this.#endCall();
     }
+  }
+
+  #beginCall() {
+    this.#checkOpen();
+    this.#calls += 1;
+  }
+
+  #endCall() {
+    this.#calls -= 1;
+    if (this.#calls === 0 && this.#isClosed) for (const resolve of this.#onIdle) resolve();
   }
 
   /**
@@ -333,29 +344,21 @@ export class Client {
   }
 
   /**
-   * Runs a call that is one operation.
+   * Runs a call that is one operation, without a promise if the transport can.
+   * @template T
    * @param {string} action The method to name in an error.
    * @param {Operation} operation Its value may be borrowed.
    * @param {api.CallOptions} options
+   * @param {(result: Success) => T | Promise<T>} convert
+   * @returns {T | Promise<T>}
    */
-  #send(action, operation, options) {
+  #send(action, operation, options, convert) {
     // It must not overtake an earlier call.
     const isFirst = this.#calls === 0 && !this.#isClosed && this.#transport.order?.isIdle;
     const result = isFirst && this.#sender.executeNow(operation, options);
-    if (result) return unwrap(action, operation, result);
+    if (result) return convert(unwrap(action, operation, result));
     operation.value &&= new Uint8Array(operation.value);
-    return this.#call(() => this.#execute(action, operation, options));
-  }
-
-  /**
-   * Runs an operation whose turn has come.
-   * @param {Operation} operation
-   * @param {api.CallOptions} options
-   */
-  #executeInTurn(operation, options) {
-    return (
-      this.#sender.executeNow(operation, options) ?? this.#sender.execute([operation], options).then(([result]) => result)
-    );
+    return this.#call(() => this.#execute(action, operation, options)).then(convert);
   }
 
   /**
@@ -372,31 +375,48 @@ export class Client {
   }
 
   /**
+   * Takes the key's turn, and reads and writes it until the write's condition holds. It awaits only what is a promise,
+   * because a store in memory answers sooner than a few microtasks take.
    * @param {Operation} read
+   * @param {string} name
    * @param {api.Change} change
-   * @param {Turn} turn
    * @param {Suspend} suspend
    * @param {api.UpdateOptions} options
    */
-  async #update(read, change, turn, suspend, options) {
+  async #update(read, name, change, suspend, options) {
     const { attempts = UPDATE_ATTEMPTS, signal, merge = this.#merge } = options;
     /** @type {api.GetOptions} */
     const merging = { merge: merge && ((siblings, key) => suspend(merge(siblings, key))) };
-    for (let round = 0; round < attempts; round += 1) {
-      if (round > 0) await this.#sender.backOff({ round: round - 1, firstMs: UPDATE_BACKOFF_MS, signal });
-      const found = unwrap('update', read, await this.#executeInTurn(read, options));
-      const old = await this.#toEntry(read.key, found, merging);
-      /** @param {unknown} data */
-      const toPut = (data) => (data === undefined || data === null ? data : replacement(read.key, data, old, options));
-      const changed = change(old);
-      // Another update's function may reuse an array before the next microtask.
-      const put = isPromise(changed) ? toPut(await turn.waitFor(suspend(changed))) : await suspend(toPut(changed));
-      if (put === undefined || (put === null && !old)) return old;
-      const write = { ...(put ?? deleteOperation(read.key, {})), startedAt: read.startedAt };
-      const result = await this.#replace(write, found, options);
-      if (!result.error) return put ? new Entry(put, result) : undefined;
-      if (result.error.code !== 'precondition_failed' || result.error.mayBeStored)
-        throw requestError('update', read.key, result.error);
+    // This also keeps `change` from running before `update` has returned.
+    const turn = await this.#turns.take(name, this.#sender.limitsOf(options));
+    if ('code' in turn) throw requestError('update', read.key, turn);
+    try {
+      for (let round = 0; round < attempts; round += 1) {
+        if (round > 0) await this.#sender.backOff({ round: round - 1, firstMs: UPDATE_BACKOFF_MS, signal });
+        const found = unwrap(
+          'update',
+          read,
+          this.#sender.executeNow(read, options) ?? (await this.#sender.executeOne(read, options)),
+        );
+        const entry = this.#toEntry(read.key, found, merging);
+        const old = isPromise(entry) ? await entry : entry;
+        const changed = suspend(change(old));
+        const data = isPromise(changed) ? await turn.waitFor(changed) : changed;
+        if (data === undefined || (data === null && !old)) return old;
+        const write = replacement(read, found, data, old, options);
+        let result = this.#sender.executeNow(write, options) ?? (await this.#sender.executeOne(write, options));
+        if (result.error?.code === 'unsupported' && !result.error.mayBeStored)
+          result = await this.#replaceByContext(write, found, result.error, options);
+        if (!result.error) return data === null ? undefined : new Entry(/** @type {Sibling} */ (write), result);
+        if (result.error.code !== 'precondition_failed' || result.error.mayBeStored)
+          throw requestError('update', read.key, result.error);
+      }
+    } catch (error) {
+      // An update that began before a clear ends with it. It must neither see nor replace what is written afterwards.
+      if (wasCleared(error)) return undefined;
+      throw error;
+    } finally {
+      turn.end();
     }
     const message = `another writer changed the key first in each of ${attempts} attempts; raise \`attempts\`, or spread the writes over more keys`;
     throw requestError('update', read.key, { code: 'contention', message, mayBeStored: false });
@@ -494,9 +514,7 @@ export class Client {
     for (const { key, found } of items) {
       if ((entries.length + 1) % ENTRIES_PER_TASK === 0) await this.#transport.nextTask?.();
       const entry =
-        found.siblings?.length === 1
-          ? new Entry(found.siblings[0], found)
-          : await this.#toEntry(key, found, options);
+        found.siblings?.length === 1 ? new Entry(found.siblings[0], found) : await this.#toEntry(key, found, options);
       if (entry) entries.push(Object.assign(entry, { key }));
     }
     return entries;
@@ -555,25 +573,20 @@ export class Client {
   }
 
   /**
-   * Writes over the state that a read found: conditionally if the server can, and otherwise with its context.
+   * Writes over the state that a read found, on a server that has no conditional writes.
    * @param {Operation} write
    * @param {Success} found
+   * @param {Failure} refusal What the server has said to the condition.
    * @param {api.GetOptions} options
    * @returns {Promise<Result>}
    */
-  async #replace(write, { siblings, context, etag }, options) {
-    const exists = Boolean(siblings?.length);
-    if (exists && etag === undefined) {
-      const message = 'the response had no ETag; let your proxy pass the header Ringlab-ETag';
-      return { error: { code: 'bad_response', message, mayBeStored: false } };
-    }
-    const result = await this.#executeInTurn(exists ? { ...write, ifMatch: etag } : { ...write, ifAbsent: true }, options);
-    if (result.error?.code !== 'unsupported' || result.error.mayBeStored) return result;
-    if (options.merge ?? this.#merge) return (await this.#sender.execute([{ ...write, context }], options))[0];
+  async #replaceByContext(write, { context }, refusal, options) {
+    if (options.merge ?? this.#merge)
+      return this.#sender.executeOne({ ...write, ifMatch: undefined, ifAbsent: undefined, context }, options);
     const message =
-      `${result.error.message}. A counter cannot work here: \`merge\` would lose its increments. ` +
+      `${refusal.message}. A counter cannot work here: \`merge\` would lose its increments. ` +
       'That option suits only a value whose concurrent versions combine without loss, such as a set';
-    return { error: { ...result.error, message } };
+    return { error: { ...refusal, message } };
   }
 
   /**
@@ -663,17 +676,29 @@ function unwrap(action, operation, result) {
 }
 
 /**
- * Creates the put of an update, which keeps the old deadline and content type unless told otherwise.
- * @param {Uint8Array} key
- * @param {unknown} data
+ * Creates the write of an update, on the condition that the key is still as it was `found`. A put keeps the old deadline and
+ * content type unless told otherwise.
+ * @param {Operation} read
+ * @param {Success} found
+ * @param {unknown} data Null for a delete.
  * @param {Entry | undefined} old
  * @param {api.UpdateOptions} options
  */
-function replacement(key, data, old, { ttl, contentType }) {
-  const put = putOperation(key, data, { ttl: ttl ?? undefined });
-  return {
-    ...put,
-    contentType: contentType ?? keptType(old?.contentType, put.contentType),
-    expiresAt: ttl === undefined ? old?.expiresAt : undefined,
-  };
+function replacement({ key, startedAt }, { etag }, data, old, { ttl, contentType }) {
+  const write = newOperation(data === null ? 'delete' : 'put', key);
+  if (data !== null) {
+    const encoded = encodeValue(data);
+    write.value = encoded.value;
+    write.contentType = contentType ?? keptType(old?.contentType, encoded.contentType);
+    write.ttl = ttl ?? undefined;
+    write.expiresAt = ttl === undefined ? old?.expiresAt : undefined;
+  }
+  if (old && etag === undefined) {
+    const message = 'the response had no ETag; let your proxy pass the header Ringlab-ETag';
+    throw requestError('update', key, { code: 'bad_response', message, mayBeStored: false });
+  }
+  if (old) write.ifMatch = etag;
+  else write.ifAbsent = true;
+  write.startedAt = startedAt;
+  return write;
 }

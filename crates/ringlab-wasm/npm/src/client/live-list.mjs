@@ -91,7 +91,7 @@ export class LiveList {
     const listed = [];
     try {
       for await (const { keys, values } of pages('watchEntries', this.#query, this.#options, send))
- listed.push(...keys.map((key, index) => listItem(decodeKey(key), values?.[index] ?? {})));
+        listed.push(...keys.map((key, index) => listItem(decodeKey(key), values?.[index] ?? {})));
     } catch (error) {
       if (error instanceof ClientError && failed) return failed;
       throw error;

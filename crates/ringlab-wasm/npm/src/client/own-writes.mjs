@@ -4,7 +4,6 @@
 import { contains } from './listing.mjs';
 import { TIMEOUT_MS } from './sender.mjs';
 import { keyName } from './text.mjs';
-import { isPromise } from './turns.mjs';
 
 /** @import { Range } from './listing.mjs' */
 /** @import { Transport } from './transport.js' */
@@ -13,7 +12,7 @@ import { isPromise } from './turns.mjs';
  * @typedef {object} Write
  * @property {Uint8Array[] | undefined} keys Undefined if it may change any key.
  * @property {number} beganAt Set only if it can be cancelled without notice.
- * @property {Set<Guard>} guards Those that wait for it.
+ * @property {Guard[]} guards Those that wait for it.
  */
 
 /** How often a watch looks for the end of a write, where one call may not wait for another. */
@@ -46,26 +45,35 @@ export class OwnWrites {
   }
 
   /**
-   * Runs a call that writes. While it awaits what it has passed to `suspend`, it does not count, because the application may
-   * be waiting for a watch.
+   * Runs a call that writes.
    * @template T
    * @param {Write['keys']} keys
-   * @param {(suspend: <R>(result: R | PromiseLike<R>) => R | PromiseLike<R>) => Promise<T>} call
+   * @param {() => Promise<T>} call
    */
   async run(keys, call) {
-    let write = this.#begin(keys);
+    const write = this.begin(keys);
     try {
-      return await call((result) => {
-        if (!isPromise(result)) return result;
-        this.#end(write);
-        return Promise.resolve(result).then((value) => {
-          write = this.#begin(keys);
-          return value;
-        });
-      });
+      return await call();
     } finally {
-      this.#end(write);
+      this.end(write);
     }
+  }
+
+  /**
+   * Notes that a write is in progress, until it is passed to `end`.
+   * @param {Write['keys']} keys
+   */
+  begin(keys) {
+    /** @type {Write} */
+    const write = { keys, beganAt: this.#clock?.now() ?? 0, guards: [] };
+    this.#writes.add(write);
+    if (this.isWatched) for (const guard of this.#guardsOf(keys)) guard.add(write);
+    return write;
+  }
+
+  /** @param {Write} write It may have ended already. */
+  end(write) {
+    if (this.#writes.delete(write)) for (const guard of write.guards) guard.remove(write);
   }
 
   /**
@@ -86,20 +94,6 @@ export class OwnWrites {
     const covers = (key) => ('prefix' in watched ? contains(watched, key) : isEqual(watched, key));
     for (const write of this.#writes) if (write.keys?.some(covers) ?? true) guard.add(write);
     return { guard, unguard };
-  }
-
-  /** @param {Write['keys']} keys */
-  #begin(keys) {
-    /** @type {Write} */
-    const write = { keys, beganAt: this.#clock?.now() ?? 0, guards: new Set() };
-    this.#writes.add(write);
-    if (this.isWatched) for (const guard of this.#guardsOf(keys)) guard.add(write);
-    return write;
-  }
-
-  /** @param {Write} write */
-  #end(write) {
-    if (this.#writes.delete(write)) for (const guard of write.guards) guard.remove(write);
   }
 
   /** @param {Write['keys']} keys */
@@ -135,7 +129,7 @@ class Guard {
   /** @param {Write} write */
   add(write) {
     this.#writes.add(write);
-    write.guards.add(this);
+    write.guards.push(this);
     this.isStale = true;
   }
 

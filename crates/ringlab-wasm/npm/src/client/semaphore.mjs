@@ -90,8 +90,8 @@ export class Semaphores {
    * @param {string} name
    */
   get(name) {
-    const semaphore = this.#inUse.get(name) ?? new Semaphore(this.#capacity);
-    this.#inUse.set(name, semaphore);
+    let semaphore = this.#inUse.get(name);
+    if (!semaphore) this.#inUse.set(name, (semaphore = new Semaphore(this.#capacity)));
     return semaphore;
   }
 

@@ -80,6 +80,14 @@ export class Sender {
   }
 
   /**
+   * @param {Operation} operation
+   * @param {CallOptions} options
+   */
+  async executeOne(operation, options) {
+    return (await this.execute([operation], options))[0];
+  }
+
+  /**
    * Runs operations that fit in one request, and gives the last result of each.
    * @param {Operation[]} operations
    * @param {CallOptions} options

@@ -70,8 +70,8 @@ export interface Order {
   run<T>(scope: Scope, limits: Limits, start: () => Promise<T>): Promise<T | Failed>;
   /** Also keeps all later calls waiting until it has ended. */
   runAlone<T>(scope: Scope, limits: Limits, start: () => Promise<T>): Promise<T | Failed>;
-  /** Also keeps later calls on its key waiting until it has ended, except for the updates of the same client. */
-  runUpdate<T>(read: Operation, client: object, limits: Limits, start: (suspend: Suspend) => Promise<T>): Promise<T | Failed>;
+  /** Also keeps later calls on its key waiting until it has ended, except for the updates of the same client. `name` is its `keyName`. */
+  runUpdate<T>(read: Operation, name: string, client: object, limits: Limits, start: (suspend: Suspend) => Promise<T>): Promise<T | Failed>;
 }
 
 export type Backup = string | Uint8Array | Blob;

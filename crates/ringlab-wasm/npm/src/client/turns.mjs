@@ -3,7 +3,6 @@
 
 import { aborted } from './errors.mjs';
 import { Semaphores, acquireWithin } from './semaphore.mjs';
-import { keyName } from './text.mjs';
 
 /** @import { Failure, Transport } from './transport.js' */
 
@@ -12,7 +11,7 @@ const CALLBACK_MS_MAX = 1000;
 
 /**
  * @typedef {object} Turn
- * @property {<T>(result: T | PromiseLike<T>) => Promise<T>} waitFor Awaits the application's function, and ends the turn if that is slow.
+ * @property {<T>(result: PromiseLike<T>) => Promise<T>} waitFor Awaits the application's function, and ends the turn if that is slow.
  * @property {() => void} end May be called more than once.
  */
 
@@ -33,17 +32,27 @@ export class Turns {
   }
 
   /**
-   * Waits for the earlier updates of `key`.
-   * @param {Uint8Array} key
+   * Waits for the earlier updates of a key.
+   * @param {string} name The key's `keyName`.
    * @param {{ timeout: number, signal: AbortSignal | undefined }} limits
-   * @returns {Promise<Turn | Failure>}
+   * @returns {Turn | Failure | Promise<Turn | Failure>}
    */
-  async take(key, limits) {
+  take(name, limits) {
     if (limits.signal?.aborted) return aborted(limits.signal, false);
-    const name = keyName(key);
     const queues = this.#transport.isolatesCalls ? new Semaphores(1) : this.#queues;
-    const outcome = await acquireWithin(queues.get(name), this.#transport, limits);
-    if (typeof outcome !== 'number') return outcome;
+    const queue = queues.get(name);
+    if (queue.tryAcquire()) return this.#turn(queues, name);
+    return acquireWithin(queue, this.#transport, limits).then((outcome) =>
+      typeof outcome === 'number' ? this.#turn(queues, name) : outcome,
+    );
+  }
+
+  /**
+   * @param {Semaphores} queues
+   * @param {string} name
+   * @returns {Turn}
+   */
+  #turn(queues, name) {
     let hasEnded = false;
     const end = () => {
       if (!hasEnded) queues.release(name);
@@ -54,11 +63,10 @@ export class Turns {
 
   /**
    * @template T
-   * @param {T | PromiseLike<T>} result
+   * @param {PromiseLike<T>} result
    * @param {() => void} onSlow
    */
   async #waitFor(result, onSlow) {
-    if (!isPromise(result)) return result;
     const timer = new AbortController();
     this.#transport.sleep(CALLBACK_MS_MAX, timer.signal).then(() => timer.signal.aborted || onSlow());
     try {

@@ -89,11 +89,12 @@ export class CallOrder {
   }
 
   /** @type {Order['runUpdate']} */
-  runUpdate(read, client, limits, start) {
+  runUpdate(read, name, client, limits, start) {
     return this.#enter({ scope: [read], client }, limits, async () => {
-      const name = keyName(read.key);
-      const updates = this.#updates.get(name) ?? { count: 0, suspended: 0 };
-      this.#updates.set(name, Object.assign(updates, { count: updates.count + 1, client }));
+      const updates = this.#updates.get(name) ?? { count: 0, suspended: 0, client };
+      this.#updates.set(name, updates);
+      updates.count += 1;
+      updates.client = client;
       this.isIdle = false;
       try {
         return await start((result) => {
@@ -157,7 +158,8 @@ export class CallOrder {
 
   /** @param {Call} call */
   #isBlocked(call) {
-    return call.scope !== 'nothing' && (this.#isStoreHeld || !this.#heldKeys(call).next().done);
+    if (call.scope === 'nothing') return false;
+    return this.#isStoreHeld || (this.#updates.size > 0 && !this.#heldKeys(call).next().done);
   }
 
   /**
@@ -165,7 +167,6 @@ export class CallOrder {
    * @param {Call} call
    */
   *#heldKeys({ scope, client }) {
-    if (this.#updates.size === 0) return;
     for (const name of Array.isArray(scope) ? scope.map(({ key }) => keyName(key)) : this.#updates.keys()) {
       const updates = this.#updates.get(name);
       // A client runs its own updates of a key in turn, so those need not hold up other calls here.

@@ -5,6 +5,7 @@ import {
   checkRules,
   deleteOperation,
   getOperation,
+  incrementOperation,
   keyBytes,
   listQuery,
   putOperation,
@@ -163,13 +164,8 @@ export class Store extends Handle {
    */
   increment(key, options = {}) {
     checkOptions('increment', options);
-    const { by, ttl, withExpiry } = options;
-    const { count, expiresAt } = this.#execute(
-      'increment',
-      { op: 'increment', key: keyBytes('key', key), by, ttl },
-      options,
-    );
-    return withExpiry ? { value: count, expiresAt } : count;
+    const { count, expiresAt } = this.#execute('increment', incrementOperation(key, options), options);
+    return options.withExpiry ? { value: count, expiresAt } : count;
   }
 
   /** @type {api.Store['touch']} */

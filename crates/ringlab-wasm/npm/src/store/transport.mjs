@@ -1,5 +1,6 @@
 // Carries a client's requests to a `Store` on the same thread.
 
+import { newOperation } from '../client/arguments.mjs';
 import { CLEARED, aborted } from '../client/errors.mjs';
 import { digestOf } from '../client/live-list.mjs';
 import { bytesOf } from '../client/value.mjs';
@@ -172,7 +173,7 @@ export class StoreTransport {
     const { error } = attempt(() => {
       const everything = { prefix: new Uint8Array(), reverse: false, values: false, limit: Infinity };
       for (const key of this.#backend.list(everything, {}).keys) {
-        this.#backend.execute({ op: 'delete', key: bytesOf(key) }, request);
+        this.#backend.execute(newOperation('delete', bytesOf(key)), request);
         deleted += 1;
       }
       return {};
