@@ -53,24 +53,6 @@ function changeNodes(store) {
 const crash = (store) => store.crash('a');
 
 /**
- * @param {StoreClass} Store
- * @returns {Contender}
- */
-function client(Store) {
-  const store = new Store({ nodes: ['a', 'b', 'c'] });
-  const db = store.connect();
-  return {
-    async put(part) {
-      for (const key of part) await db.put(key, VALUE);
-    },
-    async get(part) {
-      for (const key of part) assert.equal((await db.get(key))?.bytes.length, VALUE.length);
-    },
-    close: () => store.free(),
-  };
-}
-
-/**
  * Without a path, this is Deno KV's implementation in JavaScript, with one copy of each key.
  * @returns {Promise<Contender>}
  */
@@ -122,7 +104,6 @@ export async function speed(Store, Baseline, rounds) {
   /** @type {Record<string, () => Contender | Promise<Contender>>} */
   const contenders = {
     'ringlab/store': () => ringlab(Store),
-    'The same through connect()': () => client(Store),
     'After a crash, a restart, a join and a removal': () => ringlab(Store, changeNodes),
     'With a node down': () => ringlab(Store, crash),
     ...(Baseline && { 'The baseline': () => ringlab(Baseline) }),

@@ -1,5 +1,5 @@
 // Measures the speed, the memory and the download of `ringlab/store`. The contenders take turns in each round.
-// Usage, after `node build.mjs`: node store.mjs RESULTS_FOLDER [--baseline=DIST_FOLDER] [--rounds=7] [--only=speed|growth|costs|memory]
+// Usage, after `node build.mjs`: node store.mjs RESULTS_FOLDER [--baseline=DIST_FOLDER] [--rounds=7] [--only=calls|speed|growth|costs|memory]
 
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -9,10 +9,11 @@ import { parseArgs } from 'node:util';
 import { gzipSync } from 'node:zlib';
 
 import { here } from '../paths.mjs';
+import { calls } from './store-calls.mjs';
 import { costs } from './store-costs.mjs';
 import { KEYS, growth, speed } from './store-speed.mjs';
 
-const GZIP_BYTES_TARGET = 575_000;
+const GZIP_BYTES_TARGET = 490_000;
 const DIST = join(here, 'dist');
 /** The targets are in MiB. */
 const WORKLOADS = [
@@ -88,6 +89,7 @@ const storeOf = (dist) => require(resolve(dist, 'store.cjs')).Store;
 const [Store, Baseline] = [storeOf(DIST), baseline ? storeOf(baseline) : undefined];
 const results = {
   keys: KEYS,
+  calls: runs('calls') ? await calls(Store, Number(rounds)) : [],
   speed: runs('speed') ? await speed(Store, Baseline, Number(rounds)) : [],
   growth: runs('growth') ? await growth(Store) : [],
   costs: runs('costs') ? costs(Store, Baseline) : [],
