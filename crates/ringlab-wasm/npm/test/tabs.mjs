@@ -324,12 +324,12 @@ function failures(test) {
     for (const tab of [owner, other]) await connect(tab);
     await increment(other);
     await owner.evaluate(() => {
-      // The WebAssembly calls this for each key of a listing.
-      Uint8Array.prototype.slice = () => {
+      // The WebAssembly calls this for the text of an error, here that of a quorum beyond N.
+      TextDecoder.prototype.decode = () => {
         throw new RangeError('Array buffer allocation failed');
       };
     });
-    assert.match(await other.evaluate(() => outcome(db.list().next())), /^TRAPPED/);
+    assert.match(await other.evaluate(() => outcome(db.list('', { r: 4 }).next())), /^TRAPPED/);
     assert.equal(await increment(other), 2);
   });
 
