@@ -13,7 +13,11 @@ export interface Failure {
 export type Manifest = Record<string, { bytes: number; sha256: string }>;
 
 /** What a worker asks of the page. The `Answer` goes to the port that comes with it. */
-export type Question = { kind: 'module' | 'planner' | 'started' } | { kind: 'file'; name: string } | { kind: 'failed'; message: string };
+export type Question =
+  | { kind: 'module' | 'planner' | 'stop-reader' | 'started' }
+  | { kind: 'file'; name: string }
+  | { kind: 'ask-reader'; request: unknown }
+  | { kind: 'failed'; message: string };
 export type Answer = { value: unknown } | { failure: Failure };
 
 export interface Loader {
@@ -28,7 +32,11 @@ export interface Loader {
   /** Rejects with a `Failure`. `onBytes` gets the length of each chunk. */
   download(name: string, onBytes?: (bytes: number) => void): Promise<Blob>;
   /** Resolves once the worker listens. Rejects with a `Failure`. */
-  startWorker(name: 'worker' | 'planner', download: (name: string) => Promise<Blob>): Promise<Worker>;
+  startWorker(name: 'worker' | 'planner' | 'reader', download: (name: string) => Promise<Blob>): Promise<Worker>;
+  /** Resolves to the answer of the reader of key files, which it starts if need be. Rejects with a `Failure`. */
+  askReader(request: unknown): Promise<unknown>;
+  /** Ends the reader's worker. The requests that it has not answered fail with `message`. */
+  stopReader(message: string): void;
   /** Starts the app, whose files have these names. */
   start(script: string, wasm: string): void;
   /** The simulation's worker. */
@@ -47,4 +55,8 @@ declare global {
   var ringlabDownload: (name: string) => Promise<unknown>;
   /** In a worker: starts the planner, and resolves to a port to it. Rejects with a `Failure`. */
   var ringlabStartPlanner: () => Promise<unknown>;
+  /** In a worker: calls the page's `askReader`. */
+  var ringlabAskReader: (request: unknown) => Promise<unknown>;
+  /** In a worker: calls the page's `stopReader`. */
+  var ringlabStopReader: () => void;
 }

@@ -1,4 +1,4 @@
-// The script of both workers. It runs the module that the worker is named after, which the page downloads.
+// The script of every worker. It runs the module that the worker is named after, which the page downloads.
 
 self.onmessage = async ({ ports: [page] }) => {
   self.onmessage = null;
@@ -15,6 +15,8 @@ self.onmessage = async ({ ports: [page] }) => {
     });
   self.ringlabDownload = (name) => ask({ kind: 'file', name });
   self.ringlabStartPlanner = () => ask({ kind: 'planner' });
+  self.ringlabAskReader = (request) => ask({ kind: 'ask-reader', request });
+  self.ringlabStopReader = () => page.postMessage({ kind: 'stop-reader' });
   try {
     const [script, module] = await Promise.all([import(`./${self.name}.js`), ask({ kind: 'module' })]);
     await script.default({ module_or_path: module });

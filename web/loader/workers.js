@@ -49,6 +49,8 @@
               .catch(fail);
           if (data.kind === 'file') answer(port, download(data.name));
           if (data.kind === 'planner') answer(port, connectPlanner());
+          if (data.kind === 'ask-reader') answer(port, ringlabLoader.askReader(data.request));
+          if (data.kind === 'stop-reader') ringlabLoader.stopReader('the reader was stopped');
           if (data.kind === 'started') resolve(created);
           if (data.kind === 'failed') fail(data.message);
         };

@@ -55,6 +55,7 @@ pub mod envelope {
 
 /// Statistics of load.
 pub mod keyspace {
+    pub use crate::keyspace::appender::Appender;
     pub use crate::keyspace::census::moved_by_modulo;
     pub use crate::keyspace::sorting::Sorting;
 }

@@ -6,6 +6,7 @@
 //!
 //! [`Census`]: crate::keyspace::Census
 
+pub(crate) mod appender;
 mod arena;
 mod builder;
 pub(crate) mod census;

@@ -7,6 +7,8 @@ pub mod loading;
 pub mod packed;
 #[cfg(feature = "internal")]
 pub mod population;
+#[cfg(feature = "internal")]
+pub mod transfer;
 
 /// The key file reader, which lives in [`ringlab_keyfile`].
 #[cfg(feature = "internal")]

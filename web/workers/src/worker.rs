@@ -16,6 +16,7 @@ mod packing;
 mod parked;
 mod plan;
 mod planner;
+mod reader;
 mod refusal;
 mod saved_run;
 mod scope;
@@ -32,7 +33,7 @@ use web_sys::{File, MessageEvent};
 
 use self::service::Services;
 use self::state::WorkerState;
-use crate::wire::{FromWorker, decode};
+use crate::wire::{FromWorker, decode, encode};
 
 /// Installs the panic hook and the message listener. Call it once, from a dedicated worker.
 pub fn start() {
@@ -77,6 +78,18 @@ pub fn start_planner() {
             && let Some(message) = decode(&bytes.to_vec())
         {
             server.handle(message);
+        }
+    });
+    listener.forget();
+}
+
+/// Starts the reader of key files. Call it once, from a dedicated worker of its own.
+pub fn start_reader() {
+    let mut server = reader::Server::default();
+    let listener = EventListener::new(&scope::scope(), "message", move |event| {
+        if let Some(event) = event.dyn_ref::<MessageEvent>() {
+            let answer = encode(&server.handle(&event.data()));
+            scope::post_bytes(&Uint8Array::from(answer.as_slice()));
         }
     });
     listener.forget();

@@ -243,7 +243,7 @@ impl Sorting {
     }
 }
 
-fn empty_keyspace(keys: usize) -> Keyspace {
+pub(super) fn empty_keyspace(keys: usize) -> Keyspace {
     Keyspace {
         tokens: Vec::new(),
         offsets: Vec::new(),

@@ -85,6 +85,24 @@ impl Loader {
         })
     }
 
+    /// Creates a loader for one of the sample files, whose rows after the header are a key, a comma and a
+    /// number of requests. That needs no key file reader. Returns `None` if `text` has another form.
+    #[must_use]
+    pub fn sample(label: &str, text: &str) -> Option<Self> {
+        let mut builder = builder();
+        for line in text.strip_prefix("key,requests\n")?.lines() {
+            let (key, requests) = line.split_once(',')?;
+            (builder.push(key.as_bytes(), requests.parse().ok()?, None)).ok()?;
+        }
+        let report = ImportReport {
+            label: label.to_owned(),
+            format: Some(Format::Csv),
+            rows: builder.pushed(),
+            ..ImportReport::default()
+        };
+        Some(Self::sorting(builder, report))
+    }
+
     /// Creates a loader that sorts keys read from a file.
     pub(crate) fn sorting(builder: KeyspaceBuilder, report: ImportReport) -> Self {
         Self {

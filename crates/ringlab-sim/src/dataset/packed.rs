@@ -7,6 +7,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
+use serde_bytes::Bytes;
 
 /// Maximum size before compression.
 const BYTES_MAX: usize = 2 << 20;
@@ -17,8 +18,7 @@ const COMPRESSION_LEVEL: u8 = 3;
 pub fn pack(keyspace: &Keyspace) -> Option<String> {
     let mut bytes = Vec::new();
     for row in 0..keyspace.len() {
-        let load = keyspace.load_of(row);
-        bytes = postcard::to_extend(&(keyspace.key(row), load.requests, load.bytes), bytes).ok()?;
+        bytes = write_row(keyspace, row, bytes);
         if bytes.len() > BYTES_MAX {
             return None;
         }
@@ -33,10 +33,21 @@ pub fn unpack(text: &str) -> Option<Keyspace> {
     let bytes = decompress_to_vec_zlib_with_limit(&compressed, BYTES_MAX).ok()?;
     let (mut rest, mut builder) = (&bytes[..], KeyspaceBuilder::new(u64::MAX));
     while !rest.is_empty() {
-        let ((key, requests, size), next) =
-            postcard::take_from_bytes::<(&[u8], u64, u64)>(rest).ok()?;
+        let (key, requests, size) = read_row(&mut rest)?;
         builder.push(key, requests, Some(size)).ok()?;
-        rest = next;
     }
     Some(builder.finish())
+}
+
+/// Appends a row's key, requests and size to `bytes`.
+pub(super) fn write_row(keyspace: &Keyspace, row: u32, bytes: Vec<u8>) -> Vec<u8> {
+    let (key, load) = (Bytes::new(keyspace.key(row)), keyspace.load_of(row));
+    postcard::to_extend(&(key, load.requests, load.bytes), bytes).expect("a vector takes any row")
+}
+
+/// Takes a row from the start of `bytes`, or returns `None` if they do not begin with one.
+pub(super) fn read_row<'a>(bytes: &mut &'a [u8]) -> Option<(&'a [u8], u64, u64)> {
+    let row;
+    (row, *bytes) = postcard::take_from_bytes(bytes).ok()?;
+    Some(row)
 }

@@ -3,27 +3,30 @@
 
 use std::rc::Rc;
 
-use js_sys::{Reflect, Uint8Array};
-use ringlab_sim::internal::dataset::keyfile::{FILE_BYTES_MAX, KeyFile};
-use ringlab_sim::internal::dataset::loading::{ImportReport, Loaded, Loader, Loading};
-use ringlab_sim::internal::dataset::reader::{Options, ReadError, Reader, Report};
+use ringlab_sim::internal::dataset::loading::{ImportReport, Loaded, Loader, Loading, Stage};
+use ringlab_sim::internal::dataset::reader::{Options, Report};
+use ringlab_sim::internal::dataset::transfer::Receiver;
 use ringlab_sim::internal::engine::protocol::KeySource;
 use ringlab_sim::internal::lab::protocol::Fingerprint;
 use ringlab_sim::internal::lab::words;
-use wasm_bindgen::{JsCast, JsValue};
+use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::{File, ReadableStream, ReadableStreamDefaultReader};
+use web_sys::File;
 
+use super::planner::EncodedDump;
+use super::reader::{self, Answer, Outcome};
 use super::service::Service;
 use super::state::{Purpose, WorkerState};
-use super::{downloads, refusal, scope, transcoder};
+use super::{downloads, scope};
 use crate::wire::keys::{KeysChannel, KeysRequest, PASTED, Reading, own_keys};
-use crate::wire::{DownloadError, FromWorker, LoadOutcome, LoadingState, SAMPLE_NAME};
+use crate::wire::{DownloadError, FromWorker, LoadOutcome, LoadingState, SAMPLE_NAME, decode};
 
 /// The length of a time slice, which bounds how long a poll waits.
-pub(super) const SLICE_MS: f64 = 20.0;
+const SLICE_MS: f64 = 20.0;
 /// The folder of the samples, relative to the page.
 const SAMPLES_FOLDER: &str = "keys";
+/// After a larger file, the reader is stopped, because WebAssembly's memory never shrinks.
+const READER_KEPT_BYTES_MAX: f64 = 4e6;
 
 /// The reason a load produced no keys.
 enum LoadError {
@@ -31,16 +34,8 @@ enum LoadError {
     Cancelled,
     /// The load failed with this message.
     Failed(String),
-    /// The key file was refused, after the reader had found out this much.
-    Refused(ReadError, Box<Report>),
     /// The file of sample keys could not be downloaded.
     NotDownloaded(DownloadError),
-}
-
-impl LoadError {
-    fn refused(error: ReadError, keys: &KeyFile) -> Self {
-        Self::Refused(error, Box::new(keys.report().clone()))
-    }
 }
 
 /// Lets the key picker see and correct how the latest file was read.
@@ -61,8 +56,8 @@ impl Service for KeyFiles {
 
 /// The outcome of reading a file with some options.
 struct Attempt {
-    options: Options,
-    report: Report,
+    reading: Reading,
+    dump: EncodedDump,
     loaded: Result<Loaded, LoadError>,
 }
 
@@ -84,30 +79,21 @@ pub(super) fn load_file(worker: &Rc<WorkerState>, file: File, options: Option<Op
             None => task.read_new_file(&file).await,
         };
         let Attempt {
-            options,
-            report,
+            reading,
+            dump,
             loaded,
         } = attempt;
+        let is_large = file.size() > READER_KEPT_BYTES_MAX;
         if task.worker.is_current(task.task_id) {
-            let remedies = match &loaded {
-                Err(LoadError::Refused(error, report)) => {
-                    refusal::remedies(error, report, &options)
-                }
-                _ => Vec::new(),
-            };
-            let reading = Reading {
-                label: label.clone(),
-                options,
-                report,
-                remedies,
-            };
             if let Ok(Loaded { keyspace, .. }) = &loaded {
                 task.worker.identities.record(keyspace, &reading.options);
-                task.worker
-                    .planner
-                    .attach(keyspace, reading.report.dump.clone());
+                task.worker.planner.attach(keyspace, dump);
             }
             task.worker.last_file.replace(Some((file, reading)));
+        }
+        // A later load may be using the reader.
+        if is_large && !task.worker.has_later_load(task.task_id) {
+            downloads::stop_reader();
         }
         let source = |keys| KeySource::Own { label, keys };
         task.finish(loaded, &Purpose::Replace, source);
@@ -155,9 +141,14 @@ fn loaded_words() -> Loaded {
     Loaded { keyspace, report }
 }
 
-fn key_file(label: &str, size: Option<u64>, options: Options) -> KeyFile {
-    let reader = Reader::with_transcoder(options, FILE_BYTES_MAX, transcoder::new);
-    KeyFile::with_reader(label, size, reader)
+/// Explains why the reader could not be started, or has stopped.
+fn describe(error: &DownloadError) -> String {
+    let remedy = if error.is_outdated {
+        "reload the page"
+    } else {
+        "load the keys again to retry"
+    };
+    format!("{}; {remedy}", error.message)
 }
 
 impl Task {
@@ -172,22 +163,27 @@ impl Task {
     }
 
     async fn fetch(&mut self) -> Result<Loaded, LoadError> {
-        let mut keys = key_file(&self.label, None, Options::default());
-        self.report(keys.progress());
+        self.report_start(None);
         let file = downloads::file(&format!("{SAMPLES_FOLDER}/{}", self.label)).await;
-        let file = file.map_err(LoadError::NotDownloaded)?;
-        self.read(&file.stream(), &mut keys).await
+        let text = JsFuture::from(file.map_err(LoadError::NotDownloaded)?.text()).await;
+        let text = text.ok().and_then(|text| text.as_string());
+        let loader = text.and_then(|text| Loader::sample(&self.label, &text));
+        let damaged = || LoadError::Failed("it is damaged; reload the page".to_owned());
+        self.run(loader.ok_or_else(damaged)?).await
     }
 
     async fn read_file(&mut self, file: &File, options: Options) -> Attempt {
-        let mut keys = key_file(&self.label, Some(file.size() as u64), options.clone());
-        let loaded = self.read(&file.stream(), &mut keys).await;
-        let report = keys.report().clone();
-        Attempt {
-            options,
-            report,
-            loaded,
-        }
+        let attempt = self.drive_reader(file, &options).await;
+        attempt.unwrap_or_else(|error| Attempt {
+            reading: Reading {
+                label: self.label.clone(),
+                options,
+                report: Report::default(),
+                remedies: Vec::new(),
+            },
+            dump: EncodedDump::default(),
+            loaded: Err(error),
+        })
     }
 
     /// Reads a file as the link that waits for keys did, if it turns out to be that link's file or
@@ -210,35 +206,37 @@ impl Task {
         self.read_file(file, Options::default()).await
     }
 
-    async fn read(
-        &mut self,
-        stream: &ReadableStream,
-        keys: &mut KeyFile,
-    ) -> Result<Loaded, LoadError> {
-        let failed = |_| LoadError::Failed("the browser could not read it".to_owned());
-        let reader: ReadableStreamDefaultReader = stream
-            .get_reader()
-            .dyn_into()
-            .map_err(|_| failed(JsValue::NULL))?;
-        let read = async {
-            loop {
-                let chunk = JsFuture::from(reader.read()).await.map_err(failed)?;
-                let value = Reflect::get(&chunk, &"value".into()).map_err(failed)?;
-                let Some(bytes) = value.dyn_ref::<Uint8Array>() else {
-                    return Ok(());
-                };
-                keys.feed(&bytes.to_vec())
-                    .map_err(|error| LoadError::refused(error, keys))?;
-                self.checkpoint(keys.progress()).await?;
+    /// Asks the reader for one step after another, until it has loaded or refused the file.
+    async fn drive_reader(&mut self, file: &File, options: &Options) -> Result<Attempt, LoadError> {
+        self.check_current()?;
+        self.report_start(Some(file.size() as u64));
+        let mut request = reader::request(file, options);
+        let (mut receiver, mut keyspace) = (Receiver::default(), None);
+        loop {
+            let answer = downloads::reader(&std::mem::replace(&mut request, JsValue::NULL)).await;
+            // A later load has given the reader another file, so this one must not ask for more.
+            self.check_current()?;
+            let answer = answer.map_err(|error| LoadError::Failed(describe(&error)))?;
+            match decode(&answer.to_vec()).expect("the reader is of the same build") {
+                Answer::Progress(loading) => self.report(loading),
+                Answer::Keys(part) => keyspace = receiver.receive(&part),
+                Answer::Done(done) => {
+                    let Outcome {
+                        reading,
+                        dump,
+                        result,
+                    } = *done;
+                    let keyspace = keyspace.unwrap_or_default().into();
+                    let loaded = result.map(|report| Loaded { keyspace, report });
+                    let loaded = loaded.map_err(LoadError::Failed);
+                    return Ok(Attempt {
+                        reading,
+                        dump,
+                        loaded,
+                    });
+                }
             }
-        };
-        let read: Result<(), LoadError> = read.await;
-        // Release the file. This fails only if the stream has already ended.
-        drop(reader.cancel());
-        read?;
-        let loader = keys.complete();
-        self.run(loader.map_err(|error| LoadError::refused(error, keys))?)
-            .await
+        }
     }
 
     async fn run(&mut self, mut loader: Loader) -> Result<Loaded, LoadError> {
@@ -254,9 +252,7 @@ impl Task {
     /// yields to the event loop.
     async fn checkpoint(&mut self, loading: Loading) -> Result<(), LoadError> {
         // Check before reporting progress, because the dashboard treats a cancelled load as over.
-        if !self.worker.is_current(self.task_id) {
-            return Err(LoadError::Cancelled);
-        }
+        self.check_current()?;
         if scope::now_ms() - self.slice_start_ms < SLICE_MS {
             return Ok(());
         }
@@ -264,6 +260,22 @@ impl Task {
         scope::yield_now().await;
         self.slice_start_ms = scope::now_ms();
         Ok(())
+    }
+
+    fn check_current(&self) -> Result<(), LoadError> {
+        let is_current = self.worker.is_current(self.task_id);
+        is_current.then_some(()).ok_or(LoadError::Cancelled)
+    }
+
+    /// Reports that a file of `bytes` is about to be read.
+    fn report_start(&self, bytes: Option<u64>) {
+        self.report(Loading {
+            stage: Stage::Reading,
+            done: 0,
+            total: bytes,
+            rows: 0,
+            bad_rows: 0,
+        });
     }
 
     fn report(&self, loading: Loading) {
@@ -292,9 +304,6 @@ impl Task {
                 LoadOutcome::NotDownloaded(error)
             }
             Err(LoadError::Failed(reason)) => self.fail(reason, purpose),
-            Err(LoadError::Refused(error, report)) => {
-                self.fail(refusal::describe(&error, &report), purpose)
-            }
         };
         scope::post(&FromWorker::Loaded(report));
     }

@@ -8,15 +8,16 @@ mod picture;
 
 use std::sync::Arc;
 
-use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
+use ringlab_core::keyspace::Keyspace;
 use ringlab_plan::internal::Dump;
 use ringlab_plan::plan::PlanError;
+use ringlab_sim::internal::dataset::transfer::{Part, Receiver};
 use wasm_bindgen_futures::spawn_local;
 
 use self::run::Run;
 use super::job::{Cancelled, Jobs};
 use super::link::Links;
-use super::planner::{DroppedFiles, Planner, ToPlanner};
+use super::planner::{DroppedFiles, EncodedDump, Planner, ToPlanner};
 use super::service::Service;
 use crate::wire::link::LinkReply;
 use crate::wire::plan::{Problem, Reply, Request};
@@ -27,7 +28,7 @@ pub(super) struct Server {
     keys: Arc<Keyspace>,
     dump: Arc<Dump>,
     /// The keys that are being received.
-    incoming: Option<KeyspaceBuilder>,
+    incoming: Receiver,
 }
 
 /// The reason that a task has no result.
@@ -68,7 +69,7 @@ impl From<PlanError> for Stop {
 impl Server {
     pub(super) fn handle(&mut self, message: ToPlanner) {
         match message {
-            ToPlanner::Keys { rows, dump } => self.add_keys(rows, dump),
+            ToPlanner::Keys { part, dump } => self.add_keys(&part, dump),
             ToPlanner::Plan(Request::Cancel, _) => self.jobs.cancel(),
             ToPlanner::Plan(Request::Run { id, inputs, task }, spec) => {
                 let run = Run::new(
@@ -101,20 +102,10 @@ impl Server {
         }
     }
 
-    fn add_keys(&mut self, rows: Vec<(Vec<u8>, u64, u64)>, dump: Option<Dump>) {
+    fn add_keys(&mut self, part: &Part, dump: Option<EncodedDump>) {
         self.keys = Arc::default();
-        let builder = self
-            .incoming
-            .get_or_insert_with(|| KeyspaceBuilder::new(u64::MAX));
-        for (key, requests, bytes) in rows {
-            builder
-                .push(&key, requests, Some(bytes))
-                .expect("the rows come from a keyspace");
-        }
-        if let Some(dump) = dump
-            && let Some(builder) = self.incoming.take()
-        {
-            (self.keys, self.dump) = (Arc::new(builder.finish()), Arc::new(dump));
+        if let Some((keys, dump)) = self.incoming.receive(part).zip(dump) {
+            (self.keys, self.dump) = (Arc::new(keys), Arc::new(dump.decode()));
         }
     }
 }

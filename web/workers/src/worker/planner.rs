@@ -9,6 +9,7 @@ use gloo::events::EventListener;
 use js_sys::{Array, Uint8Array};
 use ringlab_core::keyspace::Keyspace;
 use ringlab_plan::internal::Dump;
+use ringlab_sim::internal::dataset::transfer::Part;
 use ringlab_sim::internal::engine::protocol::ClusterSpec;
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::JsCast;
@@ -22,19 +23,16 @@ use super::{downloads, scope};
 use crate::wire::keys::DropChannel;
 use crate::wire::link::{LinkReply, SharedPlan};
 use crate::wire::plan::{PlanChannel, Problem, Reply, Request};
-use crate::wire::{DownloadError, encode};
-
-/// The number of keys per message, so that neither worker holds a second copy of them all.
-const KEYS_PER_MESSAGE: u32 = 1 << 16;
+use crate::wire::{DownloadError, decode, encode};
 
 /// A message to the planner.
 #[derive(Serialize, Deserialize)]
 pub(super) enum ToPlanner {
-    /// Keys with their requests and bytes. The last message replaces the planner's keys with them.
+    /// A part of the keys. The last message replaces the planner's keys with them.
     Keys {
-        rows: Vec<(Vec<u8>, u64, u64)>,
+        part: Part,
         /// Present in the last message, and empty unless the keys are from a Kafka dump.
-        dump: Option<Dump>,
+        dump: Option<EncodedDump>,
     },
     /// A request of the Plan or Compare view.
     Plan(Request, Arc<ClusterSpec>),
@@ -53,6 +51,21 @@ pub(super) enum ToPlanner {
     Identify(String),
 }
 
+/// What a dump of Kafka records tells besides its keys. The simulator's worker only passes it from the
+/// reader to the planner, and so does not decode it.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(super) struct EncodedDump(Vec<u8>);
+
+impl EncodedDump {
+    pub(super) fn new(dump: &Dump) -> Self {
+        Self(encode(dump))
+    }
+
+    pub(super) fn decode(&self) -> Dump {
+        decode(&self.0).unwrap_or_default()
+    }
+}
+
 /// Starts the planner on first use.
 #[derive(Clone, Default)]
 pub(super) struct PlannerHandle(Rc<RefCell<Connection>>);
@@ -65,7 +78,7 @@ struct Connection {
     /// The keys that the planner has.
     keys: Weak<Keyspace>,
     /// The keys of the latest file, and what else it told.
-    dump: (Weak<Keyspace>, Dump),
+    dump: (Weak<Keyspace>, EncodedDump),
 }
 
 impl PlannerHandle {
@@ -80,7 +93,7 @@ impl PlannerHandle {
     }
 
     /// Keeps `dump` to be sent along with `keys`.
-    pub(super) fn attach(&self, keys: &Arc<Keyspace>, dump: Dump) {
+    pub(super) fn attach(&self, keys: &Arc<Keyspace>, dump: EncodedDump) {
         self.0.borrow_mut().dump = (Arc::downgrade(keys), dump);
     }
 
@@ -126,21 +139,12 @@ impl Connection {
     }
 }
 
-fn post_keys(port: &MessagePort, keys: &Keyspace, dump: &Dump) {
-    for first in (0..=keys.len()).step_by(KEYS_PER_MESSAGE as usize) {
-        let end = keys.len().min(first + KEYS_PER_MESSAGE);
-        let rows = (first..end).map(|row| {
-            let load = keys.load_of(row);
-            (keys.key(row).to_vec(), load.requests, load.bytes)
-        });
-        let is_last = end - first < KEYS_PER_MESSAGE;
-        post(
-            port,
-            &ToPlanner::Keys {
-                rows: rows.collect(),
-                dump: is_last.then(|| dump.clone()),
-            },
-        );
+fn post_keys(port: &MessagePort, keys: &Keyspace, dump: &EncodedDump) {
+    let mut start = Some(0);
+    while let Some(part) = start.map(|row| Part::new(keys, row)) {
+        start = (!part.is_last()).then_some(part.end);
+        let dump = part.is_last().then(|| dump.clone());
+        post(port, &ToPlanner::Keys { part, dump });
     }
 }
 

@@ -105,6 +105,11 @@ impl WorkerState {
         self.task_id.get() == task_id
     }
 
+    /// Returns whether a load other than the one with this id is running.
+    pub(super) fn has_later_load(&self, task_id: u64) -> bool {
+        self.is_loading.get() && !self.is_current(task_id)
+    }
+
     /// Returns the keys of the current cluster.
     pub(super) fn keys(&self) -> Option<Arc<Keyspace>> {
         let lab = self.lab.borrow();
