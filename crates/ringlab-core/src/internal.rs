@@ -137,7 +137,7 @@ pub mod ring {
 
 /// Maps and sets that compile to less code than B-trees.
 pub mod sorted {
-    pub use crate::sorted::{SortedMap, SortedSet, sort, sort_by, sort_by_key};
+    pub use crate::sorted::{SortedMap, SortedSet, collect_tree, sort, sort_by, sort_by_key};
 }
 
 /// The storage engine.

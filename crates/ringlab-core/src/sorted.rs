@@ -20,9 +20,7 @@ use std::ops::{Bound, Index, RangeBounds};
 use std::{slice, vec};
 
 pub use self::set::SortedSet;
-#[cfg(feature = "store")]
-pub(crate) use self::sort::collect_tree;
-pub use self::sort::{sort, sort_by, sort_by_key};
+pub use self::sort::{collect_tree, sort, sort_by, sort_by_key};
 
 /// An ordered map backed by a sorted vector.
 ///

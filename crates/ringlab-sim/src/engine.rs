@@ -47,10 +47,10 @@ mod takeover;
 mod trace;
 mod undo;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::protocol::layout::Layout;
@@ -107,7 +107,7 @@ pub struct Engine {
     rebuilds: u32,
     /// Number of times the data has been replaced, which invalidates all causal contexts.
     data_generation: u32,
-    client_names: BTreeMap<String, ClientId>,
+    client_names: SortedMap<String, ClientId>,
     contents: Contents,
     rings: Rings,
     cluster: Cluster,

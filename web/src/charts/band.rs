@@ -1,8 +1,8 @@
 //! Draws who owns which range. Every owner's painted area is its share of the hash space.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 
+use ringlab_core::internal::sorted::SortedMap;
 use yew::{Html, html};
 
 use super::Colour;
@@ -38,7 +38,7 @@ impl Band<'_> {
 
     fn layer(&self, spans: &[Span], class: &'static str) -> Html {
         let slice = SLICE_WIDTH / self.projection.length(self.levels.0).max(1.0);
-        let mut paths = BTreeMap::<_, Path>::new();
+        let mut paths = SortedMap::<_, Path>::new();
         for span in to_scale(spans, slice).iter() {
             let path = paths.entry(span.owner).or_default();
             self.projection

@@ -1,9 +1,9 @@
 //! Applies the theme and persists the theme, the Details switch and the shortcuts in `localStorage`.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 
 use gloo::events::EventListener;
+use ringlab_core::internal::sorted::SortedMap;
 use web_sys::{Storage, window};
 use yew::{UseReducerHandle, hook, use_effect_with};
 
@@ -20,7 +20,7 @@ const OFF: &str = "off";
 
 thread_local! {
     /// The values that the browser has refused to store, as some do in a frame.
-    static UNSTORED: RefCell<BTreeMap<String, String>> = const { RefCell::new(BTreeMap::new()) };
+    static UNSTORED: RefCell<SortedMap<String, String>> = const { RefCell::new(SortedMap::new()) };
 }
 
 /// Keeps the view state, the document, the system colour scheme and the stored preferences in sync.

@@ -1,7 +1,6 @@
 //! The headline of a cluster's health, which the simulated and the live cluster share.
 
-use std::collections::BTreeMap;
-
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_sim::internal::engine::protocol::Condition;
 use yew::prelude::*;
 
@@ -54,7 +53,7 @@ pub(crate) fn status(nodes: u64, down: &[(String, Condition)], caveat: Option<St
         [(name, Condition::Wiped)] => format!("{name} is down, with an empty disk."),
         [(name, condition)] => format!("{name} is {}.", state(*condition)),
         _ => {
-            let mut groups = BTreeMap::<_, u64>::new();
+            let mut groups = SortedMap::<_, u64>::new();
             for &(_, condition) in down {
                 *groups.entry(state(condition)).or_default() += 1;
             }

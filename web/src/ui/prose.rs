@@ -2,18 +2,18 @@
 //!
 //! `loader/translation.js` keeps translated text up to date.
 
-use std::collections::BTreeSet;
 use std::rc::Rc;
 
+use ringlab_core::internal::sorted::SortedSet;
 use yew::prelude::*;
 
 /// The names that the run's nodes have, or have had.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct NodeNames(BTreeSet<String>);
+pub(crate) struct NodeNames(SortedSet<String>);
 
 impl NodeNames {
     pub(crate) fn new<'a>(names: impl Iterator<Item = &'a str>) -> Self {
-        let mut set = BTreeSet::new();
+        let mut set = SortedSet::new();
         for name in names.filter(|name| !is_identifier(name)) {
             set.insert(name.to_owned());
         }

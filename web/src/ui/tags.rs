@@ -1,24 +1,24 @@
 //! The few characters that stand for a node's name in pictures.
 
-use std::collections::BTreeMap;
+use ringlab_core::internal::sorted::SortedMap;
 
 /// The maximum length of a node's tag, in characters.
 const TAG_CHARACTERS: usize = 4;
 
 /// Distinct tags for the nodes of a cluster. Holds only those whose plain [`tag`] is ambiguous.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Tags(BTreeMap<String, String>);
+pub struct Tags(SortedMap<String, String>);
 
 impl Tags {
     /// Extends each ambiguous tag with the character at which the names first differ, or else with
     /// a count.
     #[must_use]
     pub fn new<'a>(names: impl IntoIterator<Item = &'a str>) -> Self {
-        let mut groups = BTreeMap::<_, Vec<_>>::new();
+        let mut groups = SortedMap::<_, Vec<_>>::new();
         for name in names {
             groups.entry(tag(name)).or_default().push(name);
         }
-        let mut tags = BTreeMap::new();
+        let mut tags = SortedMap::new();
         for (plain, names) in groups.iter().filter(|(_, names)| names.len() > 1) {
             let common = |name: &&str| {
                 name.chars()
@@ -41,7 +41,7 @@ impl Tags {
                 tags.insert(name.to_owned(), tag);
             }
         }
-        let mut uses = BTreeMap::<String, u32>::new();
+        let mut uses = SortedMap::<String, u32>::new();
         for tag in tags.values_mut() {
             let count = uses.entry(tag.clone()).or_default();
             *count += 1;

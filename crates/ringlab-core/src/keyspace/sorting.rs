@@ -11,6 +11,7 @@ use super::builder::{Columns, NO_SIZE, Slot};
 use super::column::Column;
 use super::hottest::BlockMaxima;
 use super::token_index::TokenIndex;
+use crate::sorted::sort_by_key;
 
 /// Rows processed per step, which takes a few milliseconds.
 const ROWS_PER_STEP: usize = 1 << 17;
@@ -175,7 +176,7 @@ impl Sorting {
             slots.sort_unstable();
             let ties = slots.chunk_by_mut(|a, b| a.ties_with(*b));
             for tied in ties.filter(|tied| tied.len() > 1) {
-                tied.sort_unstable_by_key(rank);
+                sort_by_key(tied, rank);
             }
             start = self.buckets[bucket];
             bucket += 1;

@@ -33,8 +33,7 @@ pub fn sort_by<T>(list: &mut [T], order: impl Fn(&T, &T) -> Ordering) {
 }
 
 /// Collects a `BTreeMap` or a `BTreeSet`, whose own `collect` instantiates a sort.
-#[cfg(feature = "store")]
-pub(crate) fn collect_tree<T, C>(items: impl Iterator<Item = T>) -> C
+pub fn collect_tree<T, C>(items: impl Iterator<Item = T>) -> C
 where
     C: Default + Extend<T> + FromIterator<T>,
 {

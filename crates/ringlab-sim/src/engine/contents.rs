@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Bound::{Excluded, Included, Unbounded};
 use std::sync::Arc;
 
+use ringlab_core::internal::sorted::collect_tree;
 use ringlab_core::keyspace::{Keyspace, Load};
 use ringlab_core::ring::TokenRange;
 use ringlab_core::ring::hash::{Token, token};
@@ -287,9 +288,7 @@ impl Contents {
     }
 
     pub(super) fn to_records(&self) -> Records {
-        self.records()
-            .map(|(key, record)| (key.clone(), record.clone()))
-            .collect()
+        collect_tree((self.records()).map(|(key, record)| (key.clone(), record.clone())))
     }
 
     /// Returns the load of all keys.

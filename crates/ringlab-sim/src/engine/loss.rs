@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use ringlab_core::internal::sorted;
+use ringlab_core::internal::sorted::collect_tree;
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::ring::{NodeId, NodeSpec, TokenRange};
@@ -51,11 +52,11 @@ impl Contents {
         let has_lost_row =
             |key: &Key| self.is_lost(key.token()) && self.keyspace().find(key.bytes()).is_some();
         let entries = self.losses.0.iter().flat_map(|loss| &loss.entries);
-        let written: BTreeMap<&Key, Load> = entries
+        let written = entries
             .filter(|(key, _)| ranges.contains(key.token()))
             .filter(|(key, _)| !self.is_written(key.bytes()) && !has_lost_row(key))
-            .map(|(key, entry)| (key, entry.added))
-            .collect();
+            .map(|(key, entry)| (key, entry.added));
+        let written: BTreeMap<&Key, Load> = collect_tree(written);
         rows + written.into_values().sum()
     }
 }

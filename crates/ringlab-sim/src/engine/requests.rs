@@ -1,7 +1,6 @@
 //! Validates user requests and submits them to the simulated clients.
 
-use std::collections::BTreeMap;
-
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::store;
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::version::ClusterId;
@@ -21,7 +20,7 @@ impl From<User> for ClientId {
     }
 }
 
-pub(super) fn user_names() -> BTreeMap<String, ClientId> {
+pub(super) fn user_names() -> SortedMap<String, ClientId> {
     let users = [("ada", User::Ada), ("ben", User::Ben)];
     users.map(|(name, user)| (name.into(), user.into())).into()
 }

@@ -4,8 +4,7 @@
 //! than the imbalance that it is meant to show. This one is stratified by old and new primary. Each
 //! stratum takes its keys in a fixed order, so most of the sample survives a change.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use ringlab_core::internal::sorted::{SortedMap, SortedSet};
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
 
@@ -36,7 +35,7 @@ pub fn stride(keys: u32) -> usize {
 #[must_use]
 pub fn select(candidates: &[SampledKey], divisors: &[usize]) -> Vec<usize> {
     let size = SAMPLE_KEYS.min(candidates.len());
-    let mut primaries = BTreeSet::new();
+    let mut primaries = SortedSet::new();
     let is_crowded = candidates
         .iter()
         .any(|key| primaries.insert(key.to) && primaries.len() > STRATIFIED_NODES_MAX);
@@ -49,7 +48,7 @@ pub fn select(candidates: &[SampledKey], divisors: &[usize]) -> Vec<usize> {
     order.sort_by_cached_key(|&index| rank(candidates[index].token));
 
     let mut tallies: Vec<_> = divisors.iter().map(|&divisor| vec![0; divisor]).collect();
-    let mut chosen = BTreeSet::new();
+    let mut chosen = SortedSet::new();
     for must_be_even in [true, false] {
         for &index in &order {
             if chosen.len() == size {
@@ -81,8 +80,8 @@ struct Stratum {
 
 /// Divides `size` among strata in proportion to their members. Rounding the running total keeps
 /// every run of adjacent strata within one of its exact share.
-fn apportion(members: impl Iterator<Item = Stratum>, size: usize) -> BTreeMap<Stratum, usize> {
-    let mut quotas = BTreeMap::new();
+fn apportion(members: impl Iterator<Item = Stratum>, size: usize) -> SortedMap<Stratum, usize> {
+    let mut quotas = SortedMap::new();
     for stratum in members {
         *quotas.entry(stratum).or_default() += 1;
     }

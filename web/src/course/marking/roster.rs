@@ -1,9 +1,9 @@
 //! Finds the students in the teacher's rows, and says whose name a link has.
 
-use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use js_sys::JsString;
+use ringlab_core::internal::sorted::SortedSet;
 
 use crate::curriculum::address::Chapter;
 use crate::wire::marking::Mark;
@@ -13,7 +13,7 @@ const TITLES: [&str; 5] = ["student", "id", "number", "email", "mail"];
 /// Words which suggest that it identifies their work instead, as in "Submission ID".
 const OTHER_TITLES: [&str; 5] = ["assignment", "challenge", "file", "response", "submission"];
 
-type Words = BTreeSet<String>;
+type Words = SortedSet<String>;
 
 /// A student, as the cells of a row or a link name them.
 pub(super) struct Student {

@@ -3,8 +3,9 @@
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
+
+use ringlab_core::internal::sorted::SortedMap;
 
 use super::roster::{Signature, Student, naming_columns, own_text};
 use crate::curriculum::attempt::Status;
@@ -50,7 +51,7 @@ impl Totals {
             Some(totals.enrol(student))
         }));
         let class = totals.students.len();
-        let mut bearers = BTreeMap::new();
+        let mut bearers = SortedMap::new();
         for (mark, listed) in rows.iter().zip(listed) {
             let bearers = bearers
                 .entry(&mark.name)

@@ -1,9 +1,9 @@
 //! Small charts of the run's metrics over simulated time.
 
-use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
+use ringlab_core::internal::sorted::SortedSet;
 use ringlab_core::ring::NodeId;
 use ringlab_core::time::Instant;
 use ringlab_sim::internal::lab::protocol::{self, MarkerKind, Sample};
@@ -301,7 +301,7 @@ fn keys_per_node(samples: &[Sample], names: &[(NodeId, String)]) -> Vec<Series> 
             .collect();
         return mean;
     }
-    let nodes: BTreeSet<_> = samples
+    let nodes: SortedSet<_> = samples
         .iter()
         .flat_map(|sample| &sample.keys)
         .map(|&(node, _)| node)

@@ -4,6 +4,7 @@ mod text;
 
 use std::iter::once;
 
+use ringlab_core::internal::sorted::sort_by_key;
 use ringlab_core::time::Instant;
 use ringlab_sim::internal::engine::protocol::Condition;
 use ringlab_sim::internal::lab::protocol::{
@@ -245,7 +246,7 @@ fn operations(report: &TestReport, select: &Callback<u32>) -> Html {
         Some((deadline.max(put.sent), row))
     });
     let mut rows: Vec<_> = requests.chain(expiries).collect();
-    rows.sort_by_key(|(at, _)| *at);
+    sort_by_key(&mut rows, |(at, _)| *at);
     html! {
         <div class="test-operations">
             <Table label="Requests on the key">

@@ -1,7 +1,8 @@
 //! Routes each view's requests to its service.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
+
+use ringlab_core::internal::sorted::SortedMap;
 
 use super::scope;
 use super::state::WorkerState;
@@ -31,7 +32,7 @@ type Handler = Box<dyn Fn(&Rc<WorkerState>, &Envelope)>;
 
 /// The registered services, by channel name.
 #[derive(Default)]
-pub(super) struct Services(BTreeMap<&'static str, Handler>);
+pub(super) struct Services(SortedMap<&'static str, Handler>);
 
 impl Services {
     pub(super) fn with<S: Service>(mut self) -> Self {

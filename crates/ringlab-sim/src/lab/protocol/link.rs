@@ -119,7 +119,8 @@ impl KeyIdentity {
     #[cfg(feature = "internal")]
     #[must_use]
     pub fn options(&self) -> Option<Options> {
-        serde_json::from_str(&self.reading).ok()
+        // `from_str` would add a second copy of the parser to the dashboard.
+        serde_json::from_slice(self.reading.as_bytes()).ok()
     }
 }
 
@@ -255,6 +256,7 @@ impl Link {
     /// # Errors
     ///
     /// Fails if the link is too large or invalid, and so could not be opened.
+    #[inline]
     pub fn to_fragment(&self) -> Result<String, LinkError> {
         self.encode(Limits::FRAGMENT)
     }
@@ -264,6 +266,7 @@ impl Link {
     /// # Errors
     ///
     /// Fails if the link is too large or invalid, and so could not be opened.
+    #[inline]
     pub fn to_file(&self) -> Result<String, LinkError> {
         self.encode(Limits::FILE)
     }
@@ -273,6 +276,7 @@ impl Link {
     /// # Errors
     ///
     /// Fails if the fragment is too long, corrupt, of an unknown version or invalid.
+    #[inline]
     pub fn from_fragment(fragment: &str) -> Result<Self, LinkError> {
         Self::decode(fragment, Limits::FRAGMENT)
     }
@@ -282,10 +286,13 @@ impl Link {
     /// # Errors
     ///
     /// Fails if the text is too long, corrupt, of an unknown version or invalid.
+    #[inline]
     pub fn from_file(text: &str) -> Result<Self, LinkError> {
         Self::decode(text.trim(), Limits::FILE)
     }
 
+    // `#[inline]` has the caller's crate compile the JSON code, which the dashboard does for size.
+    #[inline]
     fn encode(&self, limits: Limits) -> Result<String, LinkError> {
         self.check()?;
         let mut stored = self.clone();
@@ -332,6 +339,7 @@ impl Link {
         }
     }
 
+    #[inline]
     fn decode(text: &str, limits: Limits) -> Result<Self, LinkError> {
         if text.len() > limits.text_bytes {
             return Err(limits.error);

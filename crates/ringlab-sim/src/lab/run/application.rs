@@ -66,7 +66,7 @@ pub(crate) struct Application {
     updates: UpdateQueues<u32>,
     polls: SortedMap<u32, Poll>,
     /// The operations that wait for an answer, each with its coordinator.
-    running: BTreeMap<u32, NodeId>,
+    running: SortedMap<u32, NodeId>,
     /// The nodes that have been sent a request since they last crashed.
     coordinators: SortedSet<NodeId>,
     /// Every key that a write was sent for, in token order.

@@ -3,11 +3,12 @@
 //! Requests need no timeout of their own, because faults spare the coordinator and its link to the
 //! clients, and the coordinator answers by its deadline.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab_core::internal::protocol::Command;
+use ringlab_core::internal::sorted::SortedSet;
 use ringlab_core::keyspace::Keyspace;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::{Answer, Outcome, RequestId};
@@ -36,7 +37,7 @@ pub(super) struct Traffic {
     pending: BTreeMap<u64, Pending>,
     /// The keys that users have asked for. A rewrite would outdate a user's causal context, and so turn
     /// their next put into a sibling.
-    reserved: BTreeSet<Key>,
+    reserved: SortedSet<Key>,
 }
 
 #[derive(Clone, Debug)]
@@ -57,7 +58,7 @@ impl Traffic {
             next_at: Instant::ZERO,
             next_number: FIRST_NUMBER,
             pending: BTreeMap::new(),
-            reserved: BTreeSet::new(),
+            reserved: SortedSet::new(),
         };
         traffic.schedule();
         traffic

@@ -1,7 +1,6 @@
 //! Knows who waits for the reply to each request: a user's session, or the sender of a direct request.
 
-use std::collections::BTreeSet;
-
+use ringlab_core::internal::sorted::SortedSet;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::RequestId;
 
@@ -13,7 +12,7 @@ pub(super) struct Callers {
     /// One session per user.
     sessions: Vec<Session>,
     /// Pending requests that bypass the sessions.
-    direct: BTreeSet<RequestId>,
+    direct: SortedSet<RequestId>,
     /// What the sessions have completed, until it is taken.
     completed: Vec<CompletedRequest>,
 }
@@ -25,7 +24,7 @@ impl Callers {
         session.set_coordinators(coordinators.iter().copied());
         Self {
             sessions: vec![session; users],
-            direct: BTreeSet::new(),
+            direct: SortedSet::new(),
             completed: Vec::new(),
         }
     }

@@ -1,7 +1,6 @@
 //! The challenges as 0.3.0 set them. Changing a start or a goal here voids solutions that users hold.
 
-use std::collections::BTreeSet;
-
+use ringlab_core::internal::sorted::SortedSet;
 use ringlab_sim::internal::engine::protocol::{ClusterSpec, Command, Fault, Setting};
 use ringlab_sim::internal::lab::protocol::{Action, Link, RunSummary, Skew, TimedAction, Workload};
 
@@ -130,7 +129,7 @@ fn lost_write(summary: &RunSummary, actions: &[TimedAction]) -> Standing {
 }
 
 fn siblings(summary: &RunSummary) -> Standing {
-    let words = |values: &[Vec<u8>]| -> BTreeSet<String> {
+    let words = |values: &[Vec<u8>]| -> SortedSet<String> {
         let text = String::from_utf8_lossy(&values.join(&b' ')).into_owned();
         let words = text.split(|character: char| !character.is_alphanumeric());
         words
@@ -138,7 +137,7 @@ fn siblings(summary: &RunSummary) -> Standing {
             .map(str::to_owned)
             .collect()
     };
-    let (status, reason) = if BTreeSet::from_iter(&summary.siblings).len() < 2 {
+    let (status, reason) = if SortedSet::from_iter(&summary.siblings).len() < 2 {
         (
             Status::Open,
             "No get has returned two different values yet.",

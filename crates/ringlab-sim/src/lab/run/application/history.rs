@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use ringlab_core::internal::api::{ApiResult, Reply};
+use ringlab_core::internal::sorted::SortedMap;
 use ringlab_core::internal::{api, sorted};
 use ringlab_core::store::model::pair::Value;
 use ringlab_core::store::model::version::{Dot, Siblings};
@@ -63,7 +64,7 @@ pub(super) struct KeyHistory {
     pub(super) operations: Vec<u32>,
     /// The writes, in the order in which they got their dots.
     writes: Vec<(Dot, u32)>,
-    last_reads: BTreeMap<String, u32>,
+    last_reads: SortedMap<String, u32>,
     /// The writes whose [`Entry::lost`] is not empty.
     pub(super) overwrites: Vec<u32>,
 }
