@@ -5,16 +5,22 @@ import { gzipSync } from 'node:zlib';
 
 import { expect, file, test } from './support/plan.mjs';
 import { expectWrong } from './support/test.mjs';
-import { holdJobs } from './support/workers.mjs';
 
 const UNCHANGED = 'Using 1,000 keys from the generator.';
 const rows = (length, row) => Array.from({ length }, (_, index) => row(index)).join('\n');
 
+/** Returns the worker that reads key files, if it is running. */
+async function readerOf(page) {
+  for (const worker of page.workers()) {
+    if ((await worker.evaluate(() => self.name).catch(() => '')) === 'reader') return worker;
+  }
+}
+
 test.beforeEach(({ plan }) => plan.open());
 
 test('each format gives the same keys, and nothing is uploaded', async ({ page, plan }) => {
-  const requests = [];
-  page.on('request', (request) => requests.push(request.url()));
+  const requests = new Set();
+  page.on('request', (request) => requests.add(`${request.method()} ${request.url().split('/').pop()}`));
   for (const [name, contents] of Object.entries({
     'header.csv': 'bytes,key,requests\n9,alpha,40\n1,"be,ta",2\n',
     'bare.csv': 'alpha,40\r\nbeta,2',
@@ -28,7 +34,8 @@ test('each format gives the same keys, and nothing is uploaded', async ({ page, 
   await expect(plan.keys).toContainText('Merged 40 duplicates');
   await plan.choose('Example', 'nginx');
   await expect(plan.field('Bytes per key')).toBeVisible();
-  expect(requests).toEqual([]);
+  // The first file has the reader downloaded.
+  expect(requests).toEqual(new Set(['GET reader_bg.wasm', 'GET reader.js', 'GET worker_loader.js']));
 });
 
 test('columns and format can be corrected', { tag: '@long' }, async ({ plan }) => {
@@ -111,14 +118,39 @@ test('an unreadable file is refused, and the keys stay', { tag: ['@long', '@ci']
 });
 
 test('loading can be cancelled', { tag: '@long' }, async ({ page, plan }) => {
-  const release = await holdJobs(page);
+  const { promise: held, resolve: release } = Promise.withResolvers();
+  await page.route('**/reader_bg.wasm', (route) => held.then(() => route.continue()));
   await plan.load(file('keys.txt', 'a\nb\n'));
   await plan.click('Cancel', plan.keys);
   await expect(plan.keys).toContainText(`${UNCHANGED}Cancelled.`);
-  await release();
+  release();
+  await expect.poll(() => readerOf(page)).toBeDefined();
   await plan.addNode('extra');
   await plan.answered();
   await expect(plan.keys).toContainText(UNCHANGED);
+  await plan.use(file('later.txt', 'a\nb\nc\n'));
+  await expect(plan.keys).toContainText('Using 3 keys');
+});
+
+test('a large file arrives whole, and its reader is freed', { tag: '@long' }, async ({ page, plan }) => {
+  await plan.use(file('large.csv', `key,requests\n${rows(50_000, (index) => `${'k'.repeat(90)}${index},2`)}`));
+  await expect(plan.keys).toContainText(/Using 50,000 keys.* 100,000 requests/);
+  await expect.poll(() => readerOf(page)).toBeUndefined();
+  await plan.use(file('small.txt', 'a\nb\n'));
+});
+
+test('a crash of the reader is reported, and the keys stay', { tag: '@long' }, async ({ page, plan }) => {
+  await plan.use(file('first.txt', 'a\nb\n'));
+  const reader = await readerOf(page);
+  await reader.evaluate(() => {
+    performance.now = () => {
+      throw new WebAssembly.RuntimeError('unreachable');
+    };
+  });
+  await plan.load(file('second.txt', 'c\n'));
+  await expect(plan.keys.getByRole('alert')).toContainText('second.txt was not loaded: the reader crashed');
+  await expect(plan.keys).toContainText('Using 2 keys');
+  await plan.use(file('third.txt', 'c\n'));
 });
 
 test('keys are generated once every field is valid', { tag: '@long' }, async ({ plan }) => {

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { BUILD } from './support/host.mjs';
-import { expect, Plan, test as base } from './support/plan.mjs';
+import { expect, file, Plan, test as base } from './support/plan.mjs';
 import { runLink } from './support/run-link.mjs';
 import { expectAccessible } from './support/test.mjs';
 
@@ -79,6 +79,20 @@ const USES = [
       );
       await plan.answered();
       await expectRunKept(plan);
+    },
+  ],
+  [
+    /^reader/,
+    async (plan, name) => {
+      await plan.open();
+      const keys = file('keys.txt', 'a\nb\n');
+      for (const [cause, response] of Object.entries(FAILURES)) {
+        await plan.page.route(`**/${name}`, (route) => route.fulfill(response(name)));
+        await plan.load(keys);
+        await expect(plan.keys.getByRole('alert')).toContainText(`${name} could not be downloaded: ${cause}; load`);
+      }
+      await plan.page.unrouteAll();
+      await plan.use(keys);
     },
   ],
   [
