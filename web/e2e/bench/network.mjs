@@ -7,21 +7,22 @@ import { extname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 
-const BYTES_PER_MS = 1_600 / 8;
-const LATENCY_MS = 150;
+export const MOBILE = { kilobitsPerSecond: 1_600, latencyMs: 150 };
+export const BROADBAND = { kilobitsPerSecond: 20_000, latencyMs: 20 };
 const PACKET_BYTES = 4_000;
 /** @type {Record<string, string>} */
 const TYPES = { '.html': 'text/html', '.css': 'text/css', '.js': 'text/javascript', '.wasm': 'application/wasm' };
 
 /**
  * Serves a build as `ringlab dashboard` does: with its Brotli files, or else gzipped, and to be
- * revalidated. All responses share 1.6 Mbit/s, and each is delayed by 150 ms. The limits are applied
- * here because the browser's own throttling misses the requests of workers.
+ * revalidated. All responses share the connection's bandwidth, and each is delayed by its latency. The
+ * limits are applied here because the browser's own throttling misses the requests of workers.
  *
  * @param {string} folder
+ * @param {typeof MOBILE} connection
  * @returns {Promise<{ url: string, sent: () => number, close: () => void }>} `sent` counts the bytes so far.
  */
-export async function serveSlowly(folder) {
+export async function serveSlowly(folder, { kilobitsPerSecond, latencyMs }) {
   const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
   const files = names.filter((name) => statSync(join(folder, name)).isFile());
   const read = (/** @type {string} */ name) => readFileSync(join(folder, name));
@@ -34,7 +35,7 @@ export async function serveSlowly(folder) {
     const name = request.url?.slice(1) || 'index.html';
     const body = bodies.get(name);
     if (!body) return void response.writeHead(404).end();
-    await sleep(LATENCY_MS);
+    await sleep(latencyMs);
     if (request.headers['if-none-match']) return void response.writeHead(304).end();
     response.writeHead(200, {
       'content-type': TYPES[extname(name)] ?? 'application/octet-stream',
@@ -45,7 +46,7 @@ export async function serveSlowly(folder) {
     for (let offset = 0; offset < body.length; offset += PACKET_BYTES) {
       const packet = body.subarray(offset, offset + PACKET_BYTES);
       // The allowance keeps a late timer from leaving the link idle.
-      freeAt = Math.max(freeAt, performance.now() - 5) + packet.length / BYTES_PER_MS;
+      freeAt = Math.max(freeAt, performance.now() - 5) + (8 * packet.length) / kilobitsPerSecond;
       await sleep(Math.max(0, freeAt - performance.now()));
       response.write(packet);
       sent += packet.length;

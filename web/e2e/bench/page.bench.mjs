@@ -8,7 +8,7 @@ import { expect, test } from '../support/cluster.mjs';
 import { BUILD, serve } from '../support/host.mjs';
 import { runLink } from '../support/run-link.mjs';
 import { framesDuring } from './frames.mjs';
-import { serveSlowly } from './network.mjs';
+import { BROADBAND, MOBILE, serveSlowly } from './network.mjs';
 import { close, median, note } from './report.mjs';
 
 const CLUSTER = { nodes: 100, keys: 100_000, rate: 1_000 };
@@ -122,7 +122,7 @@ test('CPU of a join', async ({ browser }) => {
   if (!baseline) return;
   note('CPU per frame of the baseline', cpu[1], 'ms');
   note('Median frame of the baseline', main[1], 'ms');
-  note('CPU per frame / baseline', cpu[0] / cpu[1], '×', verdict('0.65 of 0.6.0 or less', cpu[0] / cpu[1] <= 0.65));
+  note('CPU per frame / baseline', cpu[0] / cpu[1], '×', verdict('that of 1.1.0 or less', cpu[0] <= cpu[1]));
 });
 
 test('frames with 100 changes in the history', async ({ page, cluster }) => {
@@ -205,7 +205,7 @@ test('time to the first ring', async ({ browser }) => {
 });
 
 test('a first visit at 1.6 Mbit/s', async ({ page }) => {
-  const server = await serveSlowly(BUILD);
+  const server = await serveSlowly(BUILD, MOBILE);
   try {
     await page.addInitScript(recordFirstMatch, { ring: RING, picture: PRERENDERED });
     await page.goto(server.url, { waitUntil: 'commit' });
@@ -217,10 +217,28 @@ test('a first visit at 1.6 Mbit/s', async ({ page }) => {
     note('First paint at 1.6 Mbit/s', paint, 's', verdict('1 s or less', paint <= 1));
     note('Prerendered picture at 1.6 Mbit/s', picture, 's', verdict('1.5 s or less', picture <= 1.5));
     note('Live ring at 1.6 Mbit/s', ring, 's', verdict('6 s or less', ring <= 6));
-    note('Downloaded by then', server.sent() / 1_000, 'kB', verdict('1,520 kB or less', server.sent() <= 1.52e6));
+    note('Downloaded by then', server.sent() / 1_000, 'kB', verdict('1,400 kB or less', server.sent() <= 1.4e6));
   } finally {
     server.close();
   }
+});
+
+test('the first keys of one’s own at 20 Mbit/s', async ({ browser }) => {
+  const folders = [BUILD, process.env.RINGLAB_BASELINE].filter(Boolean);
+  const servers = await Promise.all(folders.map((folder) => serveSlowly(folder, BROADBAND)));
+  const builds = servers.map(({ url }) => ({ url, times: [] }));
+  try {
+    for (let visit = 0; visit < JOINS; visit += 1) {
+      for (const { url, times } of visit % 2 ? builds : builds.toReversed()) times.push(await firstKeys(browser, url));
+    }
+  } finally {
+    for (const server of servers) server.close();
+  }
+  const [current, before] = builds.map(({ times }) => median(times));
+  note(`Loading the first 200 pasted keys at 20 Mbit/s, median of ${JOINS}`, current, 'ms');
+  if (before === undefined) return;
+  const more = current - before;
+  note('The same, less the baseline’s', more, 'ms', verdict('300 ms more than 1.1.0 or less', more <= 300));
 });
 
 test('memory at 60×', async ({ page, cluster }) => {
@@ -284,6 +302,18 @@ async function firstRing(browser, url) {
   return time;
 }
 
+/** Returns the milliseconds from loading pasted keys until the ring shows them, with an empty cache. */
+async function firstKeys(browser, url) {
+  const page = await browser.newPage({ viewport });
+  await page.goto(url);
+  await page.locator(IDLE).waitFor();
+  await page.getByRole('button', { name: 'Use my keys' }).click();
+  await page.getByPlaceholder('Paste keys').fill(Array.from({ length: 200 }, (_, id) => `order:${id}`).join('\n'));
+  const time = await page.getByRole('button', { name: 'Load pasted keys' }).evaluate(timeLoad, RING);
+  await page.close();
+  return time;
+}
+
 // The functions below run in the page, so that Playwright's round trips are not measured.
 
 function recordFirstMatch(selectors) {
@@ -313,6 +343,14 @@ async function timeSwitch(button, idle) {
   button.click();
   do await new Promise(requestAnimationFrame);
   while (button.ariaPressed !== 'true' || !document.querySelector(idle));
+  return performance.now() - began;
+}
+
+async function timeLoad(button, ring) {
+  const began = performance.now();
+  button.click();
+  do await new Promise(requestAnimationFrame);
+  while (!document.querySelector(ring)?.textContent.startsWith('200'));
   return performance.now() - began;
 }
 
