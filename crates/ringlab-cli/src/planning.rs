@@ -141,6 +141,7 @@ impl Question for Plan {
         let mut options = Options::default();
         (options.by, options.bandwidth) = (Some(self.by), self.bandwidth);
         (options.default_bytes, options.hot_keys) = (self.default_bytes, self.hot_keys);
+        options.machines = self.change.machines;
         let change = self.change.resolve(cluster)?;
         let analysis = plan::plan(&cluster.topology, &change, &options)?;
         let files = self.artifacts.prepare(cluster)?;
@@ -178,6 +179,16 @@ impl Question for Balance {
         balance
             .notes
             .extend(files.write(cluster, &balance.change(), &balance.slot_moves)?);
+        if !balance.weights.is_empty() {
+            let machines = if self.weights_are_capacity {
+                "unchanged"
+            } else {
+                "equal"
+            };
+            balance.notes.push(format!(
+                "To plan or compare with these weights on the same machines, pass --machines {machines}."
+            ));
+        }
         common.presentation.print(&balance, cluster)
     }
 }
@@ -238,6 +249,7 @@ impl Question for Compare {
     fn answer(self, common: &Common, cluster: &mut Cluster) -> Result<()> {
         let mut options = Options::default();
         (options.by, options.algorithms) = (Some(self.by), self.algorithms);
+        options.machines = self.change.machines;
         let change = self.change.resolve(cluster)?;
         let comparison =
             cluster

@@ -9,7 +9,7 @@ pub mod internal {
     pub use crate::placement::import::IMPORT_BYTES_MAX;
     pub use crate::placement::topology::hashed::whisper_metric;
     pub use crate::placement::topology::parse::LEAVE_OUT;
-    pub use crate::plan::capacity::{measure_by_capacity, set_machine_sizes};
+    pub use crate::plan::capacity::set_machine_sizes;
     pub use crate::plan::document::table::{Style, row_renderer};
     pub use crate::plan::dump::Dump;
     pub use crate::plan::options::use_charts;

@@ -49,6 +49,7 @@ mod tests;
 
 pub use self::analysis::{Analysis, HotKey, KeySummary, Step};
 pub use self::balance::{Balance, WeightChange, balance};
+pub use self::capacity::Machines;
 pub use self::change::Change;
 pub use self::compare::{Comparison, Contender, CurvePoint, KeyTrace, compare};
 pub use self::document::{Cell, Document, Report, Table};

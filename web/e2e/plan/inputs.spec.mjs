@@ -71,6 +71,10 @@ test('staged suggestions have the promised peak in every tab, and in a link', { 
     const staged = await plan.json();
     expect(staged.peakBefore).toBeCloseTo(promised.peakBefore, 9);
     expect(staged.peakAfter).toBeCloseTo(promised.peakAfter, 9);
+    await plan.role('link', 'Compare').click();
+    await expect(plan.results).toContainText('The change under each algorithm');
+    expect((await plan.json()).contenders[0].peakAfter).toBeCloseTo(promised.peakAfter, 9);
+    await plan.role('link', 'Plan').click();
     await plan.tab('Suggested weights');
     await plan.follow(await plan.copyLink());
     expect((await plan.json()).peakBefore).toBeCloseTo(promised.peakAfter, 9);

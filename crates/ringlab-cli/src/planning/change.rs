@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use ringlab_plan::placement::topology::{Edit, Topology};
-use ringlab_plan::plan::Change;
+use ringlab_plan::plan::{Change, Machines};
 
 use super::cluster::Cluster;
 
@@ -38,6 +38,10 @@ pub(super) struct ChangeArgs {
     #[arg(long, value_name = "FILE")]
     #[arg(conflicts_with_all = ["add", "remove", "reweight", "disable", "enable"])]
     pub(super) to: Option<PathBuf>,
+    /// Sizes that fair shares follow: resized (to their new weights), unchanged (today's weights)
+    /// or equal
+    #[arg(long, value_name = "SIZES", default_value = "resized")]
+    pub(super) machines: Machines,
 }
 
 impl ChangeArgs {

@@ -8,13 +8,12 @@ use ringlab_core::keyspace::Load;
 pub use self::report::{Balance, WeightChange};
 use self::weights::Search;
 use super::analysis::{Context, Task};
+use super::capacity::capacity;
 use super::headline::{Headline, Rank};
 use super::shares::peak;
 use super::slots::{SlotLoads, notes_on_down_masters};
 use super::tally::Tally;
-use super::{
-    Analysis, Change, Measure, NodeLoad, Options, PlanError, SlotMove, Step, format, health,
-};
+use super::{Analysis, Change, Measure, Options, PlanError, SlotMove, Step, format, health};
 use crate::placement::Topology;
 
 /// Bisection steps in the search for the tightest balance that the budget allows.
@@ -123,11 +122,6 @@ fn balance_slots(context: &Context, slots: &SlotLoads) -> Result<Balance, PlanEr
     balance.notes.extend(notes_on_down_masters(cluster));
     summarize(context, &mut balance, obstacle);
     Ok(balance)
-}
-
-/// Returns the weight that a node's load should follow.
-fn capacity(node: &NodeLoad, options: &Options) -> f64 {
-    super::capacity::capacity(&node.name, node.weight_before, node.share_before, options)
 }
 
 fn report(

@@ -11,6 +11,7 @@ use self::curve::Curve;
 pub use self::report::{Comparison, Contender, CurvePoint, KeyTrace};
 use self::trial::{Trial, members};
 use super::analysis::{Context, Task};
+use super::capacity::Sizes;
 use super::headline::Headline;
 use super::slots::SlotLoads;
 use super::tally::Tally;
@@ -67,6 +68,7 @@ pub fn compare(
         after,
         slots,
         algorithms,
+        sizes: Default::default(),
         trial: None,
         contenders: Vec::new(),
         curve: None,
@@ -110,6 +112,8 @@ struct Comparing {
     /// Present until the slot moves of a Redis Cluster have been chosen.
     slots: Option<SlotLoads>,
     algorithms: Vec<Descriptor>,
+    /// Before and after the change.
+    sizes: [Sizes; 2],
     trial: Option<Trial>,
     /// The topology's own placement, then one for each algorithm.
     contenders: Vec<Contender>,
@@ -142,11 +146,12 @@ impl Task<Comparison> for Comparing {
             self.after = self.change.apply(before, &moves)?;
         }
         if let Some(trial) = &mut self.trial {
-            if let Some(contender) = trial.step(context) {
+            if let Some(contender) = trial.step(context, &self.sizes) {
                 self.contenders.push(contender);
                 self.trial = None;
             }
         } else if self.contenders.is_empty() {
+            self.sizes = Sizes::of(&Tally::new(before, &self.after), &context.options);
             self.trial = Some(Trial::current(before, &self.after));
         } else if let Some(&algorithm) = self.algorithms.get(self.contenders.len() - 1) {
             // Whoever names another system's placement wants to know whether the two agree.
@@ -167,9 +172,9 @@ impl Task<Comparison> for Comparing {
         } else if before.profile().has_partitions {
             return Ok(Step::Done(self.report(context, Vec::new())));
         } else {
-            let curve = self
-                .curve
-                .get_or_insert_with(|| Curve::new(context, members(before, before)));
+            let curve = self.curve.get_or_insert_with(|| {
+                Curve::new(context, members(before, before), &self.sizes[0])
+            });
             return Ok(match curve.step()? {
                 Step::Working(done) => Step::Working(done.midpoint(1.0)),
                 Step::Done(curve) => Step::Done(self.report(context, curve)),

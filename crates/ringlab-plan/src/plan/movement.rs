@@ -10,12 +10,13 @@ pub use self::kafka::BrokerLoad;
 pub use self::report::Plan;
 pub(super) use self::report::{hot_key_table, node_table, slot_table};
 use super::analysis::{Context, Task};
+use super::capacity::share_by_size;
 use super::majority::Masters;
 use super::options::no_effect;
 use super::shares::peak;
 use super::slots::{SlotLoads, notes_on_down_masters};
 use super::tally::Tally;
-use super::{Analysis, Change, NodeLoad, Options, PlanError, SlotMove, Step, format};
+use super::{Analysis, Change, Machines, NodeLoad, Options, PlanError, SlotMove, Step, format};
 use crate::placement::Topology;
 
 /// Plans `change`. With no edits, the plan shows today's balance and hot keys.
@@ -108,6 +109,19 @@ impl Planning {
         if let Some(recorded) = recorded {
             recorded.correct(&mut nodes, kafka::moves_keys(sides));
         }
+        let Options {
+            machines,
+            machine_sizes,
+            ..
+        } = &context.options;
+        share_by_size(&mut nodes, *machines, machine_sizes);
+        let is_resized = |node: &NodeLoad| {
+            let weights = [node.weight_before, node.weight_after];
+            weights[0] != weights[1] && !weights.contains(&0.0)
+        };
+        let resizes_machines = *machines == Machines::Resized
+            && machine_sizes.is_empty()
+            && nodes.iter().any(is_resized);
         let has_sizes = context.input.total.bytes > 0;
         let most =
             |bytes: fn(&NodeLoad) -> u64| nodes.iter().map(bytes).max().filter(|_| has_sizes);
@@ -164,6 +178,7 @@ impl Planning {
                     .iter()
                     .map(|node| (by.of(node.after), node.share_after)),
             ),
+            resizes_machines,
             moved: tally.moved,
             gained: tally.gained,
             lost_quorum: tally.lost_quorum,

@@ -6,6 +6,7 @@ use std::str::FromStr;
 
 use ringlab_core::keyspace::{KeyError, Load};
 
+use super::Machines;
 use crate::placement::{PlacementError, Topology};
 
 /// A way to measure load.
@@ -41,6 +42,8 @@ pub struct Options {
     pub budget: f64,
     /// Whether `balance` aims for loads in proportion to today's weights, instead of equal loads.
     pub weights_are_capacity: bool,
+    /// The sizes that fair shares follow in `plan` and `compare`.
+    pub machines: Machines,
     /// The copies that a read needs. Defaults to a majority, or for Redis, Graphite and Kafka to 1.
     pub read_quorum: Option<usize>,
     /// The copies that a write needs, with the same default, except Kafka's `min.insync.replicas`.
@@ -158,6 +161,7 @@ impl Default for Options {
             hot_keys: 10,
             budget: 0.1,
             weights_are_capacity: false,
+            machines: Machines::default(),
             read_quorum: None,
             write_quorum: None,
             local_quorum: false,

@@ -115,6 +115,11 @@ export interface InputOptions {
 export interface PlanOptions extends Change, InputOptions {
   /** The load to report on, and to even out with Redis slots. Defaults to `keys`. */
   readonly by?: Measure;
+  /**
+   * The sizes that fair shares follow. By default, machines are `resized` to their new weights. To get the peaks of
+   * `balance`, give `equal`, or `unchanged` if it had `weightsAreCapacity`.
+   */
+  readonly machines?: 'resized' | 'unchanged' | 'equal';
   /** Bytes per second and node. Defaults to 100,000,000. */
   readonly bandwidth?: number;
   /** The number of hot keys to list. Defaults to 10. */
@@ -149,7 +154,7 @@ export interface LocateOptions {
   readonly algorithms?: ReadonlyArray<Algorithm | AlgorithmAlias | 'all'>;
 }
 
-export interface CompareOptions extends Change, InputOptions, Pick<PlanOptions, 'by'> {
+export interface CompareOptions extends Change, InputOptions, Pick<PlanOptions, 'by' | 'machines'> {
   /** Defaults to the general-purpose algorithms, and the system's other clients and settings. */
   readonly algorithms?: LocateOptions['algorithms'];
 }

@@ -118,10 +118,12 @@ export interface Plan extends Analysis {
   readonly hasChange: boolean;
   /** The measure of the peaks, and the one that slot moves even out. */
   readonly by: Measure;
-  /** The highest load of any node relative to its share by weight. */
+  /** The highest load of any node relative to its fair share. */
   readonly peakBefore: number;
   /** The same after the change. */
   readonly peakAfter: number;
+  /** Whether the fair shares after the change take new weights for resized machines. */
+  readonly resizesMachines: boolean;
   /** The keys that one node gives up and another gets. */
   readonly moved: Load;
   /** The keys that get a new copy, and stay on all their nodes. */
@@ -310,7 +312,7 @@ export interface Contender {
   readonly disputedShare: number | null;
   /** For another placement that the system offers, the share of keys that switching to it moves. */
   readonly switchShare: number | null;
-  /** The highest load of any node relative to its share by weight. */
+  /** The highest load of any node relative to its fair share. */
   readonly peakBefore: number | null;
   /** The same after the change. */
   readonly peakAfter: number | null;

@@ -173,6 +173,8 @@ function analyses({ Topology, balance, compare, failures, locate, plan }) {
     const topology = new Topology({ nodes: [{ name: 'big', weight: 2 }, ...NODES] });
     const result = await balance(topology, ROWS, { budget: 0.3 });
     assert.ok(result.peakAfter < result.peakBefore);
+    const staged = await plan(topology, ROWS, { to: result.apply(), by: 'requests', machines: 'equal' });
+    assert.equal(staged.peakAfter.toFixed(9), result.peakAfter.toFixed(9));
     const { nodes } = await plan(result.apply(), ROWS);
     assert.deepEqual(
       nodes.map(({ before }) => before),

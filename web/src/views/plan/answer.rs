@@ -160,7 +160,7 @@ fn assumptions(draft: &DraftHandle, question: Question, needs_size: bool) -> Htm
             if question == Question::Balance {
                 { number("plan-budget", "Move at most (% of keys)", 100, |all| &mut all.budget_percent) }
             }
-            if matches!(question, Question::Migration | Question::Balance) {
+            if question != Question::Failures {
                 <Switch label="All machines are the same size" is_on={!assumed.weights_are_capacity} on_change={toggle} />
             }
         </div>

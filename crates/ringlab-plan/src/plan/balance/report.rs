@@ -58,7 +58,8 @@ pub struct WeightChange {
 }
 
 impl Balance {
-    /// Returns the proposal as a change to plan or apply.
+    /// Returns the proposal as a change to plan or apply. Its plan has the same peaks if
+    /// [`Options::machines`](crate::plan::Options::machines) is what the proposal assumed.
     #[must_use]
     pub fn change(&self) -> Change {
         let weights = self

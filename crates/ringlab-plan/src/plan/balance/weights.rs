@@ -3,10 +3,10 @@
 //! Load is not proportional to weight: ranges differ in size and keys in popularity. So the search
 //! nudges weights towards a fair load, keeps what helps, and takes smaller steps when nothing does.
 
-use super::capacity;
 use crate::placement::Topology;
 use crate::placement::topology::{Edit, WeightRange};
 use crate::plan::analysis::Context;
+use crate::plan::capacity::capacity;
 use crate::plan::shares::relative_loads;
 use crate::plan::tally::Tally;
 

@@ -4,6 +4,7 @@
 use super::CurvePoint;
 use crate::placement::topology::{Node, Topology};
 use crate::plan::analysis::Context;
+use crate::plan::capacity::Sizes;
 use crate::plan::shares::peak;
 use crate::plan::{PlanError, Step};
 
@@ -15,6 +16,7 @@ const POINTS_MAX: f64 = 300_000.0;
 
 pub(super) struct Curve {
     nodes: Vec<Node>,
+    sizes: Vec<f64>,
     counts: Vec<u32>,
     /// The keys' tokens in ascending order, each with the load up to and including it.
     cumulative: Vec<(u64, u64)>,
@@ -22,7 +24,7 @@ pub(super) struct Curve {
 }
 
 impl Curve {
-    pub(super) fn new(context: &Context, nodes: Vec<Node>) -> Self {
+    pub(super) fn new(context: &Context, nodes: Vec<Node>, sizes: &Sizes) -> Self {
         let by = context.options.measure();
         let mut cumulative: Vec<_> = context
             .sample
@@ -39,6 +41,7 @@ impl Curve {
             .filter(|&count| f64::from(count) * weight <= POINTS_MAX)
             .collect();
         Self {
+            sizes: nodes.iter().map(|node| sizes.get(node)).collect(),
             nodes,
             counts,
             cumulative,
@@ -92,10 +95,6 @@ impl Curve {
             }
             counted = total;
         }
-        peak(
-            loads
-                .into_iter()
-                .zip(self.nodes.iter().map(|node| node.weight)),
-        )
+        peak(loads.into_iter().zip(self.sizes.iter().copied()))
     }
 }

@@ -50,7 +50,7 @@ pub struct Contender {
     pub is_offered: bool,
     /// The share of keys whose owner changes.
     pub moved_share: Option<f64>,
-    /// The highest load of any node relative to its share by weight.
+    /// The highest load of any node relative to its fair share.
     pub peak_before: Option<f64>,
     /// The same after the change.
     pub peak_after: Option<f64>,
@@ -72,7 +72,7 @@ pub struct Contender {
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
 pub struct KeyTrace {
-    /// The nodes before the change and then the added ones, each with its weight after the change.
+    /// The nodes before the change and then the added ones, each with its size after the change.
     pub nodes: Vec<(String, f64)>,
     /// Each key's token, and the indices in `nodes` of its old and its new owner.
     pub keys: Vec<(Token, usize, usize)>,
@@ -230,7 +230,7 @@ impl Report for Comparison {
                 self.placement, self.input.hashed
             ),
             format!(
-                "Peak: the busiest {}'s {} relative to its share by weight, counting primaries",
+                "Peak: the busiest {}'s {} relative to its fair share, counting primaries",
                 self.input.terms.node, self.by
             ),
         ];

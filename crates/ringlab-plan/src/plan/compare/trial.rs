@@ -8,6 +8,7 @@ use crate::placement::registry::{Descriptor, Family};
 use crate::placement::topology::{Node, Topology};
 use crate::placement::{Placement, PlacementError, WeightedNode};
 use crate::plan::analysis::{Context, STEP_KEYS};
+use crate::plan::capacity::Sizes;
 use crate::plan::diff::match_nodes;
 use crate::plan::format::percent;
 use crate::plan::shares::{fair_shares, peak, serving_weight};
@@ -115,12 +116,10 @@ impl Trial {
         })
         .into_iter();
         let indices = matches.zip(&after.nodes).map(|(previous, node)| {
-            let index = previous.unwrap_or_else(|| {
+            previous.unwrap_or_else(|| {
                 nodes.push((node.name.clone(), 0.0));
                 nodes.len() - 1
-            });
-            nodes[index].1 = serving_weight(node);
-            index
+            })
         });
         Self {
             indices: indices.collect(),
@@ -135,7 +134,7 @@ impl Trial {
     }
 
     /// Places some keys, and returns the result after the last.
-    pub(super) fn step(&mut self, context: &Context) -> Option<Contender> {
+    pub(super) fn step(&mut self, context: &Context, sizes: &[Sizes; 2]) -> Option<Contender> {
         let today = &context.topology;
         for row in context.sample[self.next_row..].iter().take(STEP_KEYS) {
             let (old, new) = (
@@ -167,10 +166,10 @@ impl Trial {
             }
             self.next_row += 1;
         }
-        (self.next_row == context.sample.len()).then(|| self.finish(context))
+        (self.next_row == context.sample.len()).then(|| self.finish(context, sizes))
     }
 
-    fn finish(&mut self, context: &Context) -> Contender {
+    fn finish(&mut self, context: &Context, sizes: &[Sizes; 2]) -> Contender {
         let total = context.sample.iter().map(|row| row.load).sum();
         let share = |load| Measure::Keys.share(load, total);
         if let Some(recorded) = context
@@ -181,6 +180,9 @@ impl Trial {
             for (partition, load) in self.before.loads.iter_mut().enumerate() {
                 *load = recorded.load(partition, *load);
             }
+        }
+        for (node, &index) in self.after.nodes.iter().zip(&self.indices) {
+            self.contender.trace.nodes[index].1 = sizes[1].get(node);
         }
         let disputed_share = self.client.as_ref().map(|&(_, load)| share(load));
         // Another client may have other names for the same servers.
@@ -195,8 +197,8 @@ impl Trial {
             moved_share: Some(share(self.moved)),
             disputed_share,
             switch_share,
-            peak_before: Some(self.before.peak(context.options.measure())),
-            peak_after: Some(self.after.peak(context.options.measure())),
+            peak_before: Some(self.before.peak(context.options.measure(), &sizes[0])),
+            peak_after: Some(self.after.peak(context.options.measure(), &sizes[1])),
             trace: match context.options.traced_keys {
                 0 => KeyTrace::default(),
                 _ => std::mem::take(&mut self.contender.trace),
@@ -274,12 +276,12 @@ impl Side {
         (self.owner)(key).inspect(|&owner| self.loads[owner] += load)
     }
 
-    fn peak(&self, by: Measure) -> f64 {
+    fn peak(&self, by: Measure, sizes: &Sizes) -> f64 {
         peak(
             self.loads
                 .iter()
                 .map(|&load| by.of(load))
-                .zip(self.nodes.iter().map(serving_weight)),
+                .zip(self.nodes.iter().map(|node| sizes.get(node))),
         )
     }
 }

@@ -1,14 +1,17 @@
 //! The result of planning a change.
 
+use std::collections::BTreeMap;
+
 use ringlab_core::keyspace::Load;
 
 use super::kafka::UNASSIGNED;
+use crate::plan::capacity::share_by_size;
 use crate::plan::document::Builder;
 use crate::plan::format::{bytes, capitalized, count, duration, factor, percent};
 use crate::plan::shares::peak;
 use crate::plan::{
-    BrokerLoad, Cell, Document, HotKey, KeySummary, Measure, NodeLoad, NodeTransfer, Report,
-    SlotMove, Table,
+    BrokerLoad, Cell, Document, HotKey, KeySummary, Machines, Measure, NodeLoad, NodeTransfer,
+    Report, SlotMove, Table,
 };
 
 /// The cost and effect of a change.
@@ -29,10 +32,13 @@ pub struct Plan {
     pub has_change: bool,
     /// The measure of the peaks, and the one that slot moves even out.
     pub by: Measure,
-    /// The highest load of any node relative to its share by weight.
+    /// The highest load of any node relative to its fair share.
     pub peak_before: f64,
     /// The same after the change.
     pub peak_after: f64,
+    /// Whether the fair shares after the change take new weights for resized machines.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub resizes_machines: bool,
     /// The keys that one node gives up and another gets.
     pub moved: Load,
     /// The keys that get a new copy, and stay on all their nodes.
@@ -132,11 +138,24 @@ impl Plan {
     /// Describes a peak before the change and, if there is one, after it.
     fn peak_line(&self, label: &str, by: Measure, [before, after]: [f64; 2]) -> String {
         let today = format!("{label}: {} a fair share of the {by}", factor(before));
-        if self.has_change {
-            format!("{today} before, {} after", factor(after))
-        } else {
-            today
+        let after = factor(after);
+        match self.peak_on_same_machines(by).map(factor) {
+            _ if !self.has_change => today,
+            Some(same) if same != after => format!(
+                "{today} before, {same} after on the same machines, or {after} if they are \
+                 resized to their new weights"
+            ),
+            _ => format!("{today} before, {after} after"),
         }
+    }
+
+    /// Returns the peak after a change of weights, if that were to resize no machine.
+    fn peak_on_same_machines(&self, by: Measure) -> Option<f64> {
+        self.resizes_machines.then(|| {
+            let mut nodes = self.nodes.clone();
+            share_by_size(&mut nodes, Machines::Unchanged, &BTreeMap::new());
+            peak(nodes.iter().map(|it| (by.of(it.after), it.share_after)))
+        })
     }
 
     fn peaks(&self) -> Vec<String> {

@@ -44,41 +44,70 @@ fn proposals_lower_the_real_peak_within_the_budget() {
     }
 }
 
-#[test]
-fn a_plan_measured_by_capacity_has_the_peaks_that_balancing_promised() {
-    use crate::plan::capacity::{measure_by_capacity, set_machine_sizes};
+/// Returns a ring that balancing can improve, whose first node has `weight`.
+fn uneven_ring(weight: f64) -> Topology {
+    let ring = Topology::with_virtual_nodes(8, nodes(4)).unwrap();
+    let change = Change::Edits(vec![Edit::Reweight("192.0.2.1:80".into(), weight)]);
+    change.apply(&ring, &[]).unwrap()
+}
 
-    let (keys, even) = (
-        keys(300),
-        Topology::with_virtual_nodes(8, nodes(4)).unwrap(),
-    );
-    let larger = Change::Edits(vec![Edit::Reweight("192.0.2.1:80".into(), 2.0)]);
-    let before = larger.apply(&even, &[]).unwrap();
-    for weights_are_capacity in [true, false] {
+fn balancing() -> Options {
+    Options {
+        by: Some(Measure::Keys),
+        budget: 0.5,
+        algorithms: vec!["modulo".to_owned()],
+        ..Options::default()
+    }
+}
+
+#[test]
+fn a_plan_and_a_comparison_have_the_peaks_that_balancing_promised() {
+    let (keys, before) = (keys(300), uneven_ring(2.0));
+    for machines in [Machines::Equal, Machines::Unchanged, Machines::Resized] {
         let mut options = Options {
-            by: Some(Measure::Keys),
-            budget: 0.5,
-            weights_are_capacity,
-            ..Options::default()
+            weights_are_capacity: machines != Machines::Equal,
+            machines,
+            ..balancing()
         };
         let proposal = run(balance(&before, &options), &keys);
-        let sizes = proposal
-            .weights
-            .iter()
-            .map(|it| (it.name.clone(), it.before));
-        set_machine_sizes(&mut options, sizes.collect());
-
-        let mut staged = run(plan(&before, &proposal.change(), &options), &keys);
-        assert!((staged.peak_after - proposal.peak_after).abs() > 0.01);
-        measure_by_capacity(&mut staged, &options);
+        if machines == Machines::Resized {
+            let weights = proposal.weights.iter();
+            let sizes = weights.map(|it| (it.name.clone(), it.before));
+            capacity::set_machine_sizes(&mut options, sizes.collect());
+        }
+        let staged = run(plan(&before, &proposal.change(), &options), &keys);
         assert_close(staged.peak_before, proposal.peak_before);
         assert_close(staged.peak_after, proposal.peak_after);
+        let compared = run(compare(&before, &proposal.change(), &options), &keys);
+        let current = &compared.contenders[0];
+        assert_close(current.peak_before.unwrap(), proposal.peak_before);
+        assert_close(current.peak_after.unwrap(), proposal.peak_after);
 
-        options.budget = 0.0;
-        let after = proposal.change().apply(&before, &[]).unwrap();
-        let next = run(balance(&after, &options), &keys);
-        assert_close(next.peak_before, proposal.peak_after);
+        if machines != Machines::Unchanged {
+            let after = proposal.change().apply(&before, &[]).unwrap();
+            options.budget = 0.0;
+            let next = run(balance(&after, &options), &keys);
+            assert_close(next.peak_before, proposal.peak_after);
+        }
     }
+}
+
+#[test]
+fn a_plan_gives_both_peaks_unless_it_is_told_whether_machines_are_resized() {
+    let (keys, before, options) = (keys(300), uneven_ring(1.0), balancing());
+    let proposal = run(balance(&before, &options), &keys);
+    let staged = run(plan(&before, &proposal.change(), &options), &keys);
+    assert!((staged.peak_after - proposal.peak_after).abs() > 0.01);
+    let both = format!(
+        "{} after on the same machines, or {} if",
+        format::factor(proposal.peak_after),
+        format::factor(staged.peak_after)
+    );
+    assert!(staged.document().details[1].contains(&both), "{both}");
+
+    let removal = Change::Edits(vec![Edit::Remove("192.0.2.1:80".into())]);
+    let removed = run(plan(&before, &removal, &options), &keys);
+    assert!(removed.document().details[1].ends_with(" after"));
 }
 
 #[test]

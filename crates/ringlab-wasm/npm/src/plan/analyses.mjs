@@ -15,10 +15,10 @@ import { CHANGE_OPTIONS, Topology, isRing, rawChange, rawTopology, toRing } from
 
 const INPUT_OPTIONS = ['defaultBytes', 'trackedKeys', 'sampleKeys'];
 const OPTIONS = {
-  plan: [...CHANGE_OPTIONS, 'by', 'bandwidth', 'hotKeys', ...INPUT_OPTIONS],
+  plan: [...CHANGE_OPTIONS, 'by', 'machines', 'bandwidth', 'hotKeys', ...INPUT_OPTIONS],
   balance: ['by', 'budget', 'weightsAreCapacity', 'searchPoints', 'hotKeys', ...INPUT_OPTIONS],
   failures: ['readQuorum', 'writeQuorum', 'localQuorum', 'datacenter', 'pairs', ...INPUT_OPTIONS],
-  compare: [...CHANGE_OPTIONS, 'by', 'algorithms', ...INPUT_OPTIONS],
+  compare: [...CHANGE_OPTIONS, 'by', 'machines', 'algorithms', ...INPUT_OPTIONS],
 };
 
 /** @type {Analysis} */

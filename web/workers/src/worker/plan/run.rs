@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use ringlab_core::keyspace::Keyspace;
-use ringlab_plan::internal::{Dump, format, measure_by_capacity, set_machine_sizes, use_charts};
+use ringlab_plan::internal::{Dump, format, set_machine_sizes, use_charts};
 use ringlab_plan::placement::Topology;
 use ringlab_plan::plan::{
-    self, Analysis, Change, Migration, MoveFormat, NodeLoad, Options, Plan, PlanError, Step,
+    self, Analysis, Change, Machines, Migration, MoveFormat, NodeLoad, Options, Plan, PlanError,
+    Step,
 };
 use ringlab_sim::internal::engine::protocol::ClusterSpec;
 use ringlab_sim::internal::lab::sampling::stride;
@@ -50,6 +51,9 @@ impl Run {
         options.default_bytes = needs_sizes.then_some(assumed.key_bytes);
         options.budget = assumed.budget_percent as f64 / 100.0;
         options.weights_are_capacity = assumed.weights_are_capacity;
+        if !assumed.weights_are_capacity {
+            options.machines = Machines::Equal;
+        }
         set_machine_sizes(&mut options, inputs.machine_sizes());
         let keys = if assumed.uses_hash_space {
             (options.by, options.default_bytes) = (Some(plan::Measure::Keys), None);
@@ -132,7 +136,6 @@ impl Run {
                 let mut plan = self
                     .analyze(plan::plan(before, change, &self.options)?)
                     .await?;
-                measure_by_capacity(&mut plan, &self.options);
                 plan.notes
                     .extend([share_note, size_note, topic_note].into_iter().flatten());
                 let after = plan
@@ -190,7 +193,9 @@ impl Run {
                         node.name
                     )
                 }));
-                comparison.notes.extend(topic_note);
+                comparison
+                    .notes
+                    .extend(share_note.into_iter().chain(topic_note));
                 let pictures = comparison.contenders.iter().filter_map(|row| {
                     let label = match before.ring() {
                         // This names its number of virtual nodes, which decides how even it is.
