@@ -54,6 +54,7 @@ fn topology(bytes: &[u8], sources: &[Source]) {
         options.system = Some(system);
         if let Ok(contents) = Topology::inspect(bytes, options.system) {
             options.replicas = contents.needs_replicas.then_some(2);
+            options.simple_strategy = contents.needs_replicas;
             options.pool = contents
                 .pools
                 .into_iter()

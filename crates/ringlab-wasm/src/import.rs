@@ -17,6 +17,7 @@ struct Options {
     system: Option<String>,
     pool: Option<String>,
     replicas: Option<usize>,
+    simple_strategy: Option<bool>,
     datacenters: Vec<(String, usize)>,
     algorithm: Option<String>,
     virtual_nodes: Option<u32>,
@@ -31,10 +32,14 @@ impl Placement {
     ///
     /// # Errors
     ///
-    /// Fails if an option is invalid or the pool is ambiguous, or like [`Topology::parse`].
+    /// Fails if an option is invalid, or the pool or the partitioner is not known, or like [`Topology::parse`].
     pub fn parse(text: &[u8], options: &Object) -> Result<Self, JsValue> {
         let options = read_options(options)?;
         let topology = Topology::parse(text, &options).map_err(topology_error)?;
+        if topology.assumes_partitioner() {
+            let message = "a key's partition depends on the producer's partitioner, such as java or librdkafka";
+            return Err(option_error("algorithm", message));
+        }
         Ok(Self {
             algorithm: topology.name(),
             inner: Inner::Imported(Box::new(topology)),
@@ -77,6 +82,7 @@ pub(crate) fn read_options(options: &Object) -> Result<ParseOptions, JsValue> {
     options.all_topics = given.all_topics;
     options.pool = given.pool;
     options.replicas = given.replicas;
+    options.simple_strategy = given.simple_strategy.unwrap_or_default();
     options.datacenters = given.datacenters;
     options.virtual_nodes = given.virtual_nodes;
     options.allow_unassigned_slots = given.allow_unassigned_slots.unwrap_or_default();

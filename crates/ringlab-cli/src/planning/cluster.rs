@@ -43,6 +43,9 @@ pub(super) struct ClusterArgs {
     /// Copies of each key: 3, or east=3,west=2 for Cassandra datacenters
     #[arg(long, value_name = "COUNT", value_delimiter = ',')]
     replicas: Vec<String>,
+    /// The Cassandra keyspace uses SimpleStrategy, which ignores racks and datacenters
+    #[arg(long)]
+    simple_strategy: bool,
     /// Algorithm or client for a node list; `ringlab algorithms` lists them [default: ring]
     #[arg(long, value_name = "NAME", help_heading = "Hashing")]
     algorithm: Option<Descriptor>,
@@ -182,6 +185,7 @@ impl ClusterArgs {
     fn options(&self) -> Result<ParseOptions> {
         let mut options = ParseOptions::default();
         options.key_type = self.key_type.clone();
+        options.simple_strategy = self.simple_strategy;
         (options.system, options.pool) = (self.system, self.pool.clone());
         (options.algorithm, options.virtual_nodes) =
             (self.algorithm.or(self.partitioner), self.virtual_nodes);

@@ -52,7 +52,10 @@ pub(super) fn divide(options: &ParseOptions, before: &Text, after: &Text) -> [Pa
         |side| side.virtual_nodes = None,
     );
     confine(&|file| !file.has_replicas, |side| side.replicas = None);
-    confine(&|file| file.needs_replicas, |side| side.datacenters.clear());
+    confine(&|file| file.needs_replicas, |side| {
+        side.datacenters.clear();
+        side.simple_strategy = false;
+    });
     let has_key_types = |file: &Contents| {
         let placement = file
             .placement

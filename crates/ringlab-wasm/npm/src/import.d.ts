@@ -8,7 +8,9 @@ export type { ParseOptions };
 export type System = 'nginx' | 'haproxy' | 'twemproxy' | 'envoy' | 'redis' | 'valkey' | 'cassandra';
 
 /** Copies of a Cassandra keyspace: so many in all, or so many of each datacenter. */
-export type Copies = { readonly replicas: number } | { readonly [datacenter: string]: number };
+export type Copies =
+  | { readonly replicas: number; readonly simpleStrategy?: boolean }
+  | { readonly [datacenter: string]: number };
 
 /** All that a placement of `ringlab/placement` can, and made from the texts of systems that people run. */
 export class Placement extends Algorithms {
@@ -16,7 +18,7 @@ export class Placement extends Algorithms {
    * Parses a configuration file or a command's output, and detects the system. Throws `BAD_TOPOLOGY` with
    * the line and column, or `BAD_OPTION` with the option that is needed.
    */
-  static parse(text: string | Uint8Array, options?: Omit<ParseOptions, 'algorithm' | 'virtualNodes'>): Placement;
+  static parse(text: string | Uint8Array, options?: Omit<ParseOptions, 'virtualNodes'>): Placement;
   /** Parses a proxy's configuration. `pool` names the upstream, backend, pool or cluster if there are several. */
   static fromText(system: 'nginx' | 'haproxy' | 'twemproxy' | 'envoy', text: string | Uint8Array, pool?: string): Placement;
   /**

@@ -11,6 +11,7 @@ import { Placement as Algorithms } from './placement.mjs';
 
 // Systems whose texts are read.
 const SYSTEMS = ['nginx', 'haproxy', 'twemproxy', 'envoy', 'redis', 'valkey', 'cassandra'];
+const PARSE_OPTIONS = ['system', 'pool', 'algorithm', 'replicas', 'datacenters', 'simpleStrategy', 'keyType', 'allowUnassignedSlots'];
 
 export class Placement extends Algorithms {
   static name = 'Placement';
@@ -34,9 +35,9 @@ export class Placement extends Algorithms {
   // The same, with the system detected.
   static parse(text, options) {
     if (typeof text !== 'string' && !isBytes(text)) throw wrong('BAD_TOPOLOGY', 'the topology to be a string or a Uint8Array', text);
-    const { system, pool, replicas, datacenters, keyType, allowUnassignedSlots } = named(options);
-    checkOptions('Placement.parse', options, ['system', 'pool', 'replicas', 'datacenters', 'keyType', 'allowUnassignedSlots']);
-    const given = { system, pool, replicas, datacenters: Object.entries(named(datacenters)), keyType, allowUnassignedSlots };
+    const { datacenters, ...others } = named(options);
+    checkOptions('Placement.parse', options, PARSE_OPTIONS);
+    const given = { ...others, datacenters: Object.entries(named(datacenters)) };
     ready();
     return new Placement(attempt(() => RawPlacement.parse(bytesOf(text), given)));
   }
@@ -68,7 +69,7 @@ function redisOptions(options) {
 function copiesOf(option) {
   const wanted = 'a replication factor such as { replicas: 3 }, or one per datacenter such as { dc1: 3 }';
   if (typeof option !== 'object' || option === null) throw wrong('BAD_OPTION', wanted, option);
-  const names = Object.keys(option);
+  const names = Object.keys(option).filter((name) => name !== 'simpleStrategy');
   if (names.length === 0) throw new RingError('BAD_OPTION', `expected ${wanted}, but got {}`);
   for (const name of names) whole(option[name], 'BAD_OPTION', wanted);
   const isSimple = names.length === 1 && names[0] === 'replicas';

@@ -13,7 +13,7 @@ export interface TopologyOptions {
   readonly nodes: Iterable<string | NodeSpec>;
   /** Defaults to `ring`, the placement of `HashRing`. To place keys in a Kafka topic, give its producers' partitioner. */
   readonly algorithm?: Algorithm | AlgorithmAlias;
-  /** The copies of each key. For `nodetool ring`, the factor of `SimpleStrategy`. */
+  /** The copies of each key. */
   readonly replicas?: number;
   /** For `ring`: the points per unit of weight. Defaults to 160. */
   readonly virtualNodes?: number;
@@ -26,6 +26,8 @@ export interface ParseOptions extends Omit<TopologyOptions, 'nodes'> {
   readonly pool?: string;
   /** The replication factors of Cassandra's `NetworkTopologyStrategy`. */
   readonly datacenters?: Readonly<Record<string, number>>;
+  /** Confirms that `replicas` is the factor of `SimpleStrategy`, for a ring whose racks or datacenters would matter. */
+  readonly simpleStrategy?: boolean;
   /** For Cassandra a CQL type, such as `uuid` or `text,int`; for Kafka `integer`, `long` or `hex`. Defaults to `text`. */
   readonly keyType?: string;
   /** Accepts a Redis Cluster with missing slots, which usually mean that the text is truncated. */

@@ -61,7 +61,7 @@ function vectors(Placement) {
     ['hashring-weighted', listed('hashring')],
     ['hashring-first3', listed('hashring')],
     ['redis-equal', () => Placement.fromText('redis', read('redis-equal-nodes'))],
-    ['cassandra-simple-weighted', () => Placement.fromText('cassandra', read('cassandra-simple-weighted-ring'), { replicas: 3 })],
+    ['cassandra-simple-weighted', () => Placement.fromText('cassandra', read('cassandra-simple-weighted-ring'), { replicas: 3, simpleStrategy: true })],
     ['cassandra-network-two', () => Placement.fromText('cassandra', read('cassandra-network-two-ring'), { dc1: 2, dc2: 1 })],
     ['cassandra-simple-weighted', () => Placement.fromText('cassandra', read('cassandra-simple-weighted-describering'))],
   ]) {
@@ -289,6 +289,8 @@ function badInput(Placement) {
     ['a node beside Redis\' table', () => redis.add('c'), 'UNABLE', 'Redis'],
     ['a node beside Cassandra\'s tokens', () => cassandra({ replicas: 1 }).remove('10.0.0.1'), 'UNABLE', 'Cassandra'],
     ['an unknown datacenter', () => cassandra({ dc2: 1 }), 'BAD_TOPOLOGY', '"dc2"'],
+    ['two racks and no strategy', () => Placement.parse(`${CASSANDRA}10.0.0.3 r2 Up Normal 1 KiB ? 77`, { replicas: 2 }), 'BAD_OPTION', 'simpleStrategy'],
+    ['a topic and no partitioner', () => Placement.parse('Topic: t PartitionCount: 1\nTopic: t Partition: 0 Leader: 1 Replicas: 1 Isr: 1'), 'BAD_OPTION', 'partitioner'],
     ['no copies', () => cassandra(), 'BAD_OPTION', 'replicas'],
     ['no Cassandra', () => Placement.fromText('cassandra', '\n'), 'BAD_TOPOLOGY', 'nodetool ring'],
     ['copies beside those of the text', () => Placement.fromText('cassandra', 'TokenRange(', { replicas: 1 }), 'BAD_TOPOLOGY', 'describering'],

@@ -92,7 +92,7 @@ fn headlines_say_what_matters_first() {
             "with 100.0% of the requests",
         ),
         (
-            "failures --topology ring.txt --replicas 3 --keys keys",
+            "failures --topology ring.txt --replicas 3 --simple-strategy --keys keys",
             "Replicas follow SimpleStrategy",
         ),
         (
@@ -126,11 +126,10 @@ fn headlines_say_what_matters_first() {
             .clone()
     };
     assert_eq!(peak("ring.txt"), peak("ring-two-datacenters.txt"));
-    assert!(
-        cli.ok(&words(
-            "failures --topology ring.txt --replicas 3 --keys keys"
-        ))
-        .contains("as in east=3")
+    cli.fails(
+        &words("failures --topology ring.txt --replicas 3 --keys keys"),
+        1,
+        "as in east=3",
     );
 }
 

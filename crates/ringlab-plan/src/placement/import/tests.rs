@@ -34,6 +34,7 @@ fn parse(system: Source, text: &str) -> Result<Topology, TopologyError> {
     let options = ParseOptions {
         system: Some(system),
         replicas: contents.needs_replicas.then_some(1),
+        simple_strategy: contents.needs_replicas,
         allow_unassigned_slots: true,
         ..ParseOptions::default()
     };

@@ -445,7 +445,9 @@ fn cassandra_ranges_match_ring() {
         let mut options = topology::ParseOptions::default();
         let by_ranges = Topology::parse(ranges.as_bytes(), &options).unwrap();
         match parse_strategy(vector.description) {
-            CassandraStrategy::Simple(factor) => options.replicas = Some(factor),
+            CassandraStrategy::Simple(factor) => {
+                (options.replicas, options.simple_strategy) = (Some(factor), true)
+            }
             CassandraStrategy::NetworkTopology(factors) => options.datacenters.extend(factors),
             CassandraStrategy::Listed(_) => unreachable!(),
         }

@@ -24,8 +24,11 @@ pub struct ParseOptions {
     pub system: Option<Source>,
     /// The pool, upstream, backend or Envoy cluster. It may be omitted if only one hashes.
     pub pool: Option<String>,
-    /// The number of copies. For Cassandra it selects `SimpleStrategy`.
+    /// The number of copies.
     pub replicas: Option<usize>,
+    /// Confirms that `replicas` is the factor of Cassandra's `SimpleStrategy`. A ring needs this if
+    /// `NetworkTopologyStrategy` would choose other replicas.
+    pub simple_strategy: bool,
     /// The replication factors of Cassandra's `NetworkTopologyStrategy`.
     pub datacenters: Vec<(String, usize)>,
     /// The algorithm for a node list, or the partitioner for a Kafka topic. Defaults to Ringlab's
@@ -80,7 +83,8 @@ pub enum TopologyError {
     /// An option is missing or does not fit the file.
     #[error("{message}")]
     Option {
-        /// `"system"`, `"pool"`, `"replicas"`, `"algorithm"`, `"virtual_nodes"` or `"key_type"`.
+        /// `"system"`, `"pool"`, `"replicas"`, `"simple_strategy"`, `"algorithm"`, `"virtual_nodes"`
+        /// or `"key_type"`.
         option: &'static str,
         /// A description of the problem.
         message: String,
@@ -125,10 +129,8 @@ impl Topology {
             Imported::Redis(map) => Self::from_slots(map, options)?.replicated(options.replicas),
             Imported::Cassandra(ring) => {
                 let strategy = options.strategy(&ring.nodes, ring.listed)?;
-                let mut warnings = ring.warnings;
-                warnings.extend(simple_strategy_warning(&ring.nodes, &strategy));
                 Ok(Self {
-                    warnings,
+                    warnings: ring.warnings,
                     ..Self::build(ring.nodes, |nodes| {
                         TokenRouter::build(nodes, strategy, options.key_type.clone())
                     })?
@@ -412,6 +414,9 @@ impl ParseOptions {
             _ if system != Source::Cassandra && !self.datacenters.is_empty() => {
                 ("replicas", "has no datacenters")
             }
+            _ if system != Source::Cassandra && self.simple_strategy => {
+                ("simple_strategy", "has no keyspaces")
+            }
             _ => return Ok(()),
         };
         Err(inapplicable(
@@ -429,9 +434,15 @@ impl ParseOptions {
         let problem = match (listed, self.replicas, &self.datacenters[..]) {
             (Some(listed), None, []) => return Ok(listed),
             (Some(_), ..) => return Err(inapplicable("replicas", "`nodetool describering` already lists the replicas")),
-            (None, Some(factor), []) => return Ok(CassandraStrategy::Simple(factor)),
+            (None, Some(factor), []) => {
+                if !self.simple_strategy {
+                    require_strategy(nodes, factor)?;
+                }
+                return Ok(CassandraStrategy::Simple(factor));
+            }
             (None, None, []) => "`nodetool ring` omits the keyspace's replication factor: give one in total, or one per datacenter".to_owned(),
             (None, Some(_), _) => "give a replication factor in total or per datacenter, not both".to_owned(),
+            (None, None, _) if self.simple_strategy => return Err(inapplicable("simple_strategy", "SimpleStrategy has no factors by datacenter")),
             (None, None, factors) => match factors.iter().find(|(name, _)| !known.contains(name)) {
                 Some((name, _)) => format!("no datacenter is named {name:?}"),
                 None => return Ok(CassandraStrategy::NetworkTopology(factors.iter().cloned().collect())),
@@ -449,19 +460,23 @@ fn accepts(system: Source, placement: Descriptor) -> bool {
     system == Source::Nodes || system == Source::Kafka && placement.family() == Family::Kafka
 }
 
-fn simple_strategy_warning(nodes: &[Node], strategy: &CassandraStrategy) -> Option<String> {
-    let &CassandraStrategy::Simple(factor) = strategy else {
-        return None;
-    };
-    let racks: BTreeSet<_> = nodes
-        .iter()
-        .map(|node| (&node.datacenter, &node.zone))
-        .collect();
-    let factors: Vec<_> = datacenters(nodes)
-        .into_iter()
-        .map(|name| format!("{name}={factor}"))
-        .collect();
-    (racks.len() > 1).then(|| format!("a single replication factor means SimpleStrategy, which ignores this ring's {} racks; for NetworkTopologyStrategy, give the replicas by datacenter, as in {}", racks.len(), factors.join(",")))
+/// Asks for the keyspace's strategy, unless both put `factor` replicas on the same nodes.
+fn require_strategy(nodes: &[Node], factor: usize) -> Result<(), TopologyError> {
+    let racks = BTreeSet::from_iter(nodes.iter().map(|node| &node.zone)).len();
+    let ignores_racks = racks == 1 || racks == nodes.len() || !(2..nodes.len()).contains(&factor);
+    let names = datacenters(nodes);
+    if names.len() <= 1 && ignores_racks {
+        return Ok(());
+    }
+    let factors = Vec::from_iter(names.iter().map(|name| format!("{name}={factor}")));
+    Err(bad_option(
+        "simple_strategy",
+        format!(
+            "this ring's replicas depend on the keyspace's strategy: for NetworkTopologyStrategy, \
+             give the replicas by datacenter, as in {}, or else confirm SimpleStrategy",
+            factors.join(",")
+        ),
+    ))
 }
 
 fn datacenters(nodes: &[Node]) -> BTreeSet<&String> {

@@ -1,5 +1,7 @@
 //! The planner asks for a setting that decides owners, and only where its answer depends on it.
 
+use std::collections::BTreeSet;
+
 use ringlab_plan::internal::Dump;
 use ringlab_plan::plan::{self, Analysis, Change, Migration, Options, PlanError};
 
@@ -122,13 +124,50 @@ fn an_assumption_is_saved_and_can_be_settled_later() {
 #[test]
 fn cassandra_keys_that_look_like_numbers_need_a_type() {
     let mut options = ParseOptions::default();
-    options.replicas = Some(1);
+    (options.replicas, options.simple_strategy) = (Some(1), true);
     let text = fixture("cassandra-two-datacenters.txt");
     let mut ring = Topology::parse(text.as_bytes(), &options).unwrap();
     assert_eq!(asked(plan::locate(&ring, keys("user:"))), None);
     assert_eq!(asked(plan::locate(&ring, keys(""))), Some("keyType"));
     ring.settle(None, "int".parse().ok()).unwrap();
     assert_eq!(asked(plan::locate(&ring, keys(""))), None);
+}
+
+#[test]
+fn one_replication_factor_needs_a_strategy_where_that_decides_the_replicas() {
+    let ring = |racks: &str| {
+        let row = |(rack, n)| format!("192.0.2.{n} {rack} Up Normal 1 KiB ? {n}{:018}\n", 0);
+        let rows = String::from_iter(racks.chars().zip(1..).map(row));
+        format!("Datacenter: east\n{rows}")
+    };
+    for (racks, factor, asks) in [
+        ("aaaa", 2, false),
+        ("abcd", 2, false),
+        ("aabb", 1, false),
+        ("aabb", 4, false),
+        ("aabb", 2, true),
+    ] {
+        let parse = |options: &ParseOptions| Topology::parse(ring(racks).as_bytes(), options);
+        let [mut simple, mut network] = [(); 2].map(|()| ParseOptions::default());
+        (simple.replicas, network.datacenters) = (Some(factor), vec![("east".into(), factor)]);
+        assert_eq!(parse(&simple).is_err(), asks, "{racks} {factor}");
+        simple.simple_strategy = true;
+        let [simple, network] = [simple, network].map(|options| {
+            let located = plan::locate(&parse(&options).unwrap(), keys("user:")).unwrap();
+            Vec::from_iter(
+                located
+                    .keys
+                    .into_iter()
+                    .map(|key| BTreeSet::from_iter(key.owners)),
+            )
+        });
+        assert_eq!(simple != network, asks, "{racks} {factor}");
+    }
+    let mut options = ParseOptions::default();
+    options.replicas = Some(1);
+    let text = fixture("cassandra-two-datacenters.txt");
+    let error = Topology::parse(text.as_bytes(), &options).unwrap_err();
+    assert!(error.to_string().ends_with("confirm SimpleStrategy"));
 }
 
 #[test]

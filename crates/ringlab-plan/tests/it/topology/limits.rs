@@ -59,7 +59,7 @@ fn hot_keys_are_found_after_repeats_are_no_longer_recognized() {
 fn the_hash_space_suits_every_kind_of_key() {
     let ring = "Datacenter: a\n10.0.0.1 r Up Normal 1 KiB ? 0\n10.0.0.2 r Up Normal 1 KiB ? 4611686018427387904\n";
     let mut options = ParseOptions::default();
-    options.replicas = Some(1);
+    (options.replicas, options.simple_strategy) = (Some(1), true);
     options.key_type = Some(
         "date,tinyint,smallint,boolean,blob,inet,uuid,timestamp,float"
             .parse()

@@ -28,7 +28,9 @@ fn options(file: &str) -> ParseOptions {
             options.datacenters = vec![("east".into(), 2), ("west".into(), 2)]
         }
         "cassandra-datacenter-with-space.txt" => options.datacenters = vec![("east".into(), 2)],
-        _ if file.starts_with("cassandra") => options.replicas = Some(2),
+        _ if file.starts_with("cassandra") => {
+            (options.replicas, options.simple_strategy) = (Some(2), true)
+        }
         _ => {
             options.algorithm = file
                 .split_once("-names")

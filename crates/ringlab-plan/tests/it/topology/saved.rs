@@ -45,6 +45,7 @@ fn every_recorded_file_and_placement_survives() {
             let needs_replicas =
                 Topology::inspect(&text, None).is_ok_and(|file| file.needs_replicas);
             options.replicas = needs_replicas.then_some(2);
+            options.simple_strategy = needs_replicas;
             if let Ok(topology) = Topology::parse(&text, &options) {
                 check(&topology);
                 checked += 1;

@@ -13,7 +13,15 @@ import { checkArguments, checkFields, checkOptions } from '../options.mjs';
 
 export const CHANGE_OPTIONS = ['add', 'remove', 'reweight', 'disable', 'enable', 'partitions', 'to'];
 const LIST_OPTIONS = ['algorithm', 'replicas', 'virtualNodes'];
-const PARSE_OPTIONS = ['system', 'pool', 'datacenters', 'keyType', 'allowUnassignedSlots', ...LIST_OPTIONS];
+const PARSE_OPTIONS = [
+  'system',
+  'pool',
+  'datacenters',
+  'simpleStrategy',
+  'keyType',
+  'allowUnassignedSlots',
+  ...LIST_OPTIONS,
+];
 
 /** @extends {Handle<RawTopology>} */
 export class Topology extends Handle {

@@ -126,7 +126,8 @@ pub(super) fn open(
     options.pool.clone_from(&choices.pool);
     match &choices.datacenters {
         Some(names) if config.is_simple || names.is_empty() => {
-            options.replicas = Some(config.factor(WHOLE_CLUSTER))
+            options.replicas = Some(config.factor(WHOLE_CLUSTER));
+            options.simple_strategy = true;
         }
         Some(names) => {
             options.datacenters = names
