@@ -197,8 +197,17 @@ impl<'a> Columns<'a> {
             name if names.is_some() && !name.is_empty() => name.to_owned(),
             _ => format!("column {number}"),
         };
+        // A list may give counts only for some of its keys.
+        let has_counts = |row: &&Vec<String>| {
+            (2..=Role::ALL.len()).contains(&row.len())
+                && row[1..].iter().all(|it| number::is_number(it))
+        };
+        let model = match rows.first() {
+            Some(first) if first.len() == 1 => rows.iter().find(has_counts).or(Some(first)),
+            first => first,
+        };
         let all = (1..)
-            .zip(names.or(rows.first()).into_iter().flatten())
+            .zip(names.or(model).into_iter().flatten())
             .map(name)
             .collect();
         Self {

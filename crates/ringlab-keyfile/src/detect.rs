@@ -155,7 +155,9 @@ fn syntax(head: &[u8], lines: &[&str], options: &Options) -> Result<Syntax, Read
     let has_json_values = layout.guessed_separator().is_some()
         && options.header != Some(true)
         && options.key_column.as_deref() != Some("line");
-    if layout.is_evident() && layout.has_tabs()
+    if options.has_records() && has_json_values && records::share_one_prefix(lines) {
+        return Err(ambiguous(Syntax::KafkaConsole));
+    } else if layout.is_evident() && layout.has_tabs()
         || options.has_records() && (layout.is_evident() || has_json_values)
     {
         return Ok(Syntax::KafkaConsole);
@@ -213,17 +215,35 @@ fn syntax(head: &[u8], lines: &[&str], options: &Options) -> Result<Syntax, Read
     })
 }
 
-/// Takes each line for a key, unless most of them could as well be columns of text.
+/// Takes each line for a key, unless most of them could as well be columns of text, or some of them a
+/// key and its count.
 fn whole_lines(lines: &[&str], options: &Options) -> Result<Syntax, ReadError> {
     let is_chosen = options.key_column.as_deref() == Some("line");
     let splits = |&syntax: &Syntax| mostly(lines, |line| fields(line, syntax).len() > 1);
-    match [Syntax::SemicolonCsv, Syntax::Csv, Syntax::Spaces]
-        .into_iter()
-        .find(splits)
+    let text_columns = [Syntax::SemicolonCsv, Syntax::Csv, Syntax::Spaces];
+    let counted = [Syntax::Tsv, Syntax::SemicolonCsv, Syntax::Csv];
+    match (text_columns.into_iter().find(splits))
+        .or_else(|| counted.into_iter().find(|&it| some_have_counts(lines, it)))
     {
         Some(syntax) if !is_chosen => Err(ambiguous(syntax)),
         _ => Ok(Syntax::Lines),
     }
+}
+
+/// Returns whether some line looks like a key and its numbers. `tile:12,654` does so only among keys
+/// such as `tile:7`, since the delimiter may otherwise be part of a coordinate.
+fn some_have_counts(lines: &[&str], syntax: Syntax) -> bool {
+    fn stem(key: &str) -> &str {
+        key.trim_end_matches(|char: char| char.is_ascii_digit())
+    }
+    let has_peers = |key| lines.iter().any(|line| stem(line) == stem(key));
+    lines.iter().any(|line| match fields(line, syntax)[..] {
+        [_, _, ..] if syntax == Syntax::Tsv => true,
+        [key, ref numbers @ ..] if !numbers.is_empty() => {
+            numbers.iter().all(|field| is_number(field)) && (stem(key) == key || has_peers(key))
+        }
+        _ => false,
+    })
 }
 
 /// Tells JSON from keys such as `{user:1}.cart` and `[::1]:80`.
@@ -420,7 +440,8 @@ fn ambiguous(syntax: Syntax) -> ReadError {
 fn possible_columns(error: &ReadError, lines: &[&str]) -> Option<(Syntax, Vec<String>)> {
     let mut formats = Syntax::ALL.iter().copied();
     let syntax = formats.find(|&syntax| *error == ambiguous(syntax))?;
-    let columns = fields(lines.first()?, syntax);
+    let rows = || lines.iter().map(|line| fields(line, syntax));
+    let columns = rows().find(|row| row.len() > 1).or_else(|| rows().next())?;
     Some((syntax, columns.into_iter().map(str::to_owned).collect()))
 }
 

@@ -33,6 +33,9 @@ pub struct Options {
     pub bytes_column: Option<String>,
     /// The decimal mark, `.` or `,`. When it is given, fractions are rounded instead of refused.
     pub decimal: Option<char>,
+    /// Whether spaces around a key are removed. Without it, they are an error in a list or a table,
+    /// unless the format is given as [`Syntax::Lines`] or most rows are padded.
+    pub trim_keys: Option<bool>,
     /// Reads a row such as `Total` as a key.
     pub keep_totals: bool,
     /// What the topology hashes, which picks the default column of a log, and tells whether the

@@ -38,7 +38,7 @@ pub struct Report {
     /// What a dump of Kafka records tells besides its keys. It is not serialized.
     #[serde(skip)]
     pub dump: Dump,
-    /// If the lines could be whole keys or columns: the format of the columns, and the first line's.
+    /// If the lines could be whole keys or columns: the format of the columns, and one line's.
     #[doc(hidden)]
     #[serde(skip)]
     pub possible_columns: Option<(Syntax, Vec<String>)>,

@@ -33,6 +33,8 @@ pub(super) struct Rows {
     sums: [u64; 2],
     /// Whether the rows are Kafka records, in which `null` means no key.
     has_records: bool,
+    /// Whether spaces around a key could be either part of it or left over from editing the file.
+    doubts_spaces: bool,
 }
 
 struct Row<'a> {
@@ -47,7 +49,10 @@ impl Rows {
         // JSON has a null of its own, and the format `lines` takes every line as it is.
         let is_literal = matches!(mapping.syntax, Syntax::Json | Syntax::JsonLines)
             || options.format == Some(Syntax::Lines);
+        let is_edited = mapping.syntax.delimiter().is_some()
+            || mapping.syntax == Syntax::Lines && options.format.is_none();
         Self {
+            doubts_spaces: is_edited && options.trim_keys.is_none() && !mapping.trims_keys,
             has_records: mapping.syntax == Syntax::KafkaConsole
                 || options.has_records() && !is_literal,
             mapping,
@@ -78,6 +83,14 @@ impl Rows {
             Ok(row) if self.is_total(&row, report) => {
                 report.skip(line, &row.key, "a total");
                 return Ok(());
+            }
+            Ok(row) if self.doubts_spaces && is_padded(&row.key) => {
+                let message = format!(
+                    "line {line}: the key {:?} has spaces around it, which change its owner, so \
+                     choose whether to trim them",
+                    excerpt(&row.key)
+                );
+                return Err(needs("trimKeys", message));
             }
             row => row.and_then(|row| self.deliver(&row, report, sink)),
         };
@@ -233,7 +246,11 @@ impl Rows {
             };
         let value = |column: usize| {
             let field = fields.get(column).ok_or(BadRowReason::NoKey)?;
-            Ok(if trims_keys { unquote(field) } else { field })
+            Ok(match (self.options.trim_keys, trims_keys) {
+                (Some(false), _) | (None, false) => field,
+                (_, true) => unquote(field),
+                (Some(true), false) => field.trim_ascii(),
+            })
         };
         let key = match &self.mapping.key_rest[..] {
             [] => value(key)?.into(),
@@ -254,6 +271,10 @@ impl Rows {
                 .map_err(|text| BadRowReason::Bytes { text })?,
         })
     }
+}
+
+fn is_padded(key: &[u8]) -> bool {
+    (1..key.len()).contains(&key.trim_ascii().len())
 }
 
 /// Removes padding, and the quotes that a CSV parser leaves when they follow a space.

@@ -241,6 +241,15 @@ fn the_option_that_an_ambiguous_file_names_settles_it() {
         (b"a,eu\nb,us", "format", "lines", "a,eu=1 b,us=1"),
         (b"New York\nRome\nSan Jose", "format", "lines", "New York=1"),
         (b"a|5\nb|6", "format", "pipes", "a=5"),
+        (b"a\nb,500\nc", "format", "csv", "a=1 b=500 c=1"),
+        (
+            b"u:1\nu:2;500\nu:3",
+            "format",
+            "semicolon-csv",
+            "u:1=1 u:2=500",
+        ),
+        (b"a\t\nb\t500\nc\t", "format", "tsv", "a=1 b=500 c=1"),
+        (b"a\nb,500\nc", "format", "lines", "a=1 b,500=1 c=1"),
     ];
     for &(file, option, value, rows) in cases {
         assert_eq!(outcome(file, "{}"), format!("needs {option}"), "{rows}");
@@ -251,6 +260,19 @@ fn the_option_that_an_ambiguous_file_names_settles_it() {
         outcome(example!("keys-with-coordinates.txt"), "{}")
             .ends_with("set the format or the columns")
     );
+}
+
+#[test]
+fn spaces_around_a_key_are_neither_kept_nor_removed_unasked() {
+    for file in [&b"a\nb \nc"[..], b"key,hits\na,1\nb ,1\nc,1"] {
+        let error = read(file, "{}").unwrap_err().to_string();
+        assert!(error.contains(r#": the key "b" has spaces"#), "{error}");
+        assert_eq!(outcome(file, r#"{"trimKeys":true}"#), "a=1 b=1 c=1");
+        assert_eq!(outcome(file, r#"{"trimKeys":false}"#), "a=1 b =1 c=1");
+    }
+    assert_eq!(outcome(b"a\nb ", r#"{"format":"lines"}"#), "a=1 b =1");
+    assert_all_read_as("a=1 b =1", &[r#"["a","b "]"#, "1) \"a\"\n2) \"b \""]);
+    assert_all_read_as("a=1 b c=1 d=1", &["a\nb c\nd\n"]);
 }
 
 #[test]

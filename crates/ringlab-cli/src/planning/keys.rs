@@ -61,6 +61,10 @@ pub(super) struct KeyArgs {
     /// Decimal mark, . or ,; fractions are then rounded
     #[arg(long, value_name = "MARK")]
     decimal: Option<char>,
+    /// Whether to remove spaces around a key
+    #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new())]
+    #[arg(hide_possible_values = true)]
+    trim_keys: Option<bool>,
     /// Read a row such as "Total" as a key
     #[arg(long)]
     keep_totals: bool,
@@ -96,6 +100,7 @@ impl KeyArgs {
             ("--requests-column", self.requests_column.is_some()),
             ("--bytes-column", self.bytes_column.is_some()),
             ("--decimal", self.decimal.is_some()),
+            ("--trim-keys", self.trim_keys.is_some()),
             ("--keep-totals", self.keep_totals),
             ("--allow-bad-rows", self.allow_bad_rows),
         ];
@@ -120,6 +125,7 @@ impl KeyArgs {
         options.requests_column = self.requests_column.clone();
         options.bytes_column = self.bytes_column.clone();
         options.decimal = self.decimal;
+        options.trim_keys = self.trim_keys;
         options.keep_totals = self.keep_totals;
         options
     }

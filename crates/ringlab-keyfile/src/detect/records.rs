@@ -50,6 +50,14 @@ pub(super) fn syntax(
     whole_lines(lines, options).map(Some)
 }
 
+/// Returns whether all lines have the same name before a JSON object, as in `order:{"id":1}`. Such
+/// lines are more likely whole keys than the records of a single key.
+pub(super) fn share_one_prefix(lines: &[&str]) -> bool {
+    let prefix = lines[0].split('{').next().unwrap_or_default();
+    let has_prefix = |line: &&str| line.split('{').next() == Some(prefix);
+    prefix.contains(char::is_alphanumeric) && lines.len() > 1 && lines.iter().all(has_prefix)
+}
+
 /// Says what is taken as the key, if that could be a value or could include one.
 pub(super) fn caveat(
     syntax: Syntax,

@@ -8,7 +8,9 @@ use super::*;
 const RECORD: &str = r#""record""#;
 
 fn read_as(kind: &str, file: &str) -> Result<(Vec<Row>, Report), ReadError> {
-    let options = format!(r#"{{"hashed": {{"description": "", "field": "uri", "kind": {kind}}}}}"#);
+    let options = format!(
+        r#"{{"hashed": {{"description": "", "field": "uri", "kind": {kind}}}, "trimKeys": false}}"#
+    );
     read(file.as_bytes(), &options)
 }
 
@@ -98,6 +100,8 @@ fn a_key_is_split_from_its_json_value() {
         keys(RECORD, file),
         ["user:1", r#"{"id":{"n":2}}"#, "gone", "b"]
     );
+    let error = read_as(RECORD, "order:{\"id\":1}\norder:{\"id\":2}\n").unwrap_err();
+    assert!(error.to_string().contains("whole keys"), "{error}");
     assert_eq!(keys(RECORD, "a | {\"n\":1}\nb | {\"n\":2}\n"), ["a", "b"]);
     assert_eq!(keys(RECORD, "{\"id\":{\"n\":2}}\n"), [r#"{"id":{"n":2}}"#]);
 }

@@ -24,6 +24,8 @@ export interface KeyFileOptions {
   readonly bytesColumn?: string | number;
   /** The decimal mark. When it is given, fractions are rounded instead of refused. */
   readonly decimal?: '.' | ',';
+  /** Whether spaces around a key are removed. A list or table that has such a key needs this. */
+  readonly trimKeys?: boolean;
   /** Reads a row such as `Total` as a key. */
   readonly keepTotals?: boolean;
 }

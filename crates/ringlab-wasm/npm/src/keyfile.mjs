@@ -19,6 +19,7 @@ export const FILE_OPTIONS = [
   'requestsColumn',
   'bytesColumn',
   'decimal',
+  'trimKeys',
   'keepTotals',
 ];
 

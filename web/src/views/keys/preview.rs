@@ -152,6 +152,7 @@ impl Form<'_> {
                 { self.detected("Format", |options| &mut options.format, self.report.format.map(Syntax::name), formats) }
                 { self.detected("Header", |options| &mut options.header, Some(header), [(true, "Yes"), (false, "No")]) }
                 { self.detected("Decimal mark", |options| &mut options.decimal, None, [('.', "Point: 1,234.5"), (',', "Comma: 1.234,5")]) }
+                { self.detected("Trim keys", |options| &mut options.trim_keys, None, [(true, "Yes"), (false, "No")]) }
                 { self.select("Keep totals", |options| &mut options.keep_totals, [(false, "No"), (true, "Yes, as keys")]) }
                 <Field id={format!("{id}-encoding")} class="inline" label="Encoding" on_commit={on_encoding}
                     value={self.options.encoding.as_ref().unwrap_or(&self.report.encoding).clone()} />

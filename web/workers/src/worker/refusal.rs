@@ -59,6 +59,12 @@ pub(super) fn remedies(
             decimal("With a decimal point: 1,234.5", '.'),
             decimal("With a decimal comma: 1.234,5", ','),
         ],
+        ReadError::Option {
+            option: "trimKeys", ..
+        } => vec![
+            offer("Remove the spaces", &|it| it.trim_keys = Some(true)),
+            offer("Keep them in the keys", &|it| it.trim_keys = Some(false)),
+        ],
         ReadError::Import(ImportError::NotText { .. }) => vec![
             encoding("Read as UTF-16LE", "utf-16le"),
             encoding("Read as UTF-16BE", "utf-16be"),
@@ -92,5 +98,8 @@ mod tests {
     fn each_reading_of_an_ambiguous_text_loads() {
         assert_eq!(readings("Order 1\nOrder 2\nOrder 3"), [(3, 3), (1, 6)]);
         assert_eq!(readings("cart|7\nfeed|2"), [(2, 2), (2, 9)]);
+        assert_eq!(readings("cart\nfeed,7\nuser"), [(3, 3), (3, 9)]);
+        assert_eq!(readings("cart\ncart \nfeed"), [(2, 3), (3, 3)]);
+        assert_eq!(readings("key,hits\na,1.200"), [(1, 1), (1, 1_200)]);
     }
 }
