@@ -53,6 +53,40 @@ test('a reload keeps every branch, and a link holds one', { tag: ['@long', '@ci'
   await expect(cluster.summary).toContainText('node-5 is down.');
 });
 
+test(
+  'a timeline that the tab cannot keep, or another release kept, is not lost in silence',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    const kept = () => page.evaluate(() => sessionStorage.getItem('ringlab-timeline'));
+    await cluster.open({ rate: 20, seconds: 4 });
+    await cluster.role('slider', 'Time').fill('500');
+    await expect.poll(kept).not.toBeNull();
+    await page.evaluate(
+      (text) => sessionStorage.setItem('ringlab-timeline', text),
+      (await kept()).replace(/ \d+\.\d+\.\S+ /, ' 0.0.1 '),
+    );
+    await page.reload();
+    await expect(page.getByRole('alert')).toContainText('Ringlab was updated');
+    await cluster.idle();
+    await expect(cluster.clock).toHaveText('2.000 s');
+    await expect.poll(kept).toBeNull();
+
+    await page.evaluate(() => {
+      for (let size = 1 << 22, index = 0; size > 0; index += 1) {
+        try {
+          sessionStorage.setItem(`filler-${index}`, 'x'.repeat(size));
+        } catch {
+          size >>= 1;
+        }
+      }
+    });
+    await cluster.role('slider', 'Time').fill('200');
+    await expect(page.getByRole('alert')).toContainText('no room for the whole timeline');
+    await cluster.click('Go to latest');
+    await expect(page.getByRole('alert')).toBeHidden();
+  },
+);
+
 test('typing and dragging are not disturbed while time runs', { tag: '@long' }, async ({ cluster, page }) => {
   const drag = async (name, fraction) => {
     const { x, y, width, height } = await cluster.role('slider', name).boundingBox();

@@ -54,6 +54,7 @@ enum Problem {
     TooLarge(String),
     PlanTooLarge(String),
     TimelineTooLarge,
+    TimelineLost,
     NotShared(String),
 }
 
@@ -74,6 +75,11 @@ impl Problem {
             Self::TimelineTooLarge => {
                 "This tab has no room for the whole timeline. A reload would keep \
                 only this branch, without its later actions."
+                    .to_owned()
+            }
+            Self::TimelineLost => {
+                "Ringlab was updated, and cannot read the timeline that this tab kept. This is the \
+                branch that was shown, without its later actions or any other branch."
                     .to_owned()
             }
             Self::NotShared(reason) => format!("No link was copied. {}", sentence(reason)),
@@ -202,6 +208,7 @@ impl Replies {
                 }
                 problem.set(Some(Problem::Rejected { reason, kept }))
             }
+            LinkReply::TimelineLost => problem.set(Some(Problem::TimelineLost)),
             LinkReply::Keep(keys) => kept::save_keys(&keys),
             LinkReply::Encoded(Err(reason)) => problem.set(Some(Problem::TooLarge(reason))),
             LinkReply::Encoded(Ok(run)) => self.write(run),

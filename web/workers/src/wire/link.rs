@@ -64,6 +64,8 @@ pub enum LinkReply {
         /// The part of the fragment before the run. It is empty without a plan.
         plan_prefix: String,
     },
+    /// The timeline that the tab kept is another release's, so only the link was opened.
+    TimelineLost,
     /// The link's keys are not loaded, or with `None` are no longer waited for.
     KeysMissing(Option<WantedKeys>),
     /// The link is invalid. `kept` says whether a cluster was already open.

@@ -134,7 +134,8 @@ fn open_fragment(
         }
     };
     // The time may be later than actions that only the timeline holds.
-    if kept.timeline.is_none() || run.timeline.is_some() {
+    let is_timeline_lost = kept.timeline.is_some() && run.timeline.is_none();
+    if !is_timeline_lost {
         run.link.at = run.link.at.max(kept.at.unwrap_or_default());
     }
     if let Some(keys) = &kept.keys {
@@ -144,6 +145,9 @@ fn open_fragment(
     let prefix = plan::link::prefix_of(fragment);
     let plan = plan.filter(|_| kept.plan_prefix.as_deref() != Some(prefix));
     open(worker, run, plan, prefix);
+    if is_timeline_lost {
+        Links::reply(&LinkReply::TimelineLost);
+    }
     Ok(())
 }
 
