@@ -95,9 +95,63 @@ pub(super) fn own_text(mark: &Mark, column: usize) -> &str {
     cell
 }
 
-/// Returns the columns that name the students: those whose title says so, and those that have the names
-/// in the links. Failing both, it is the first that has words, or else whole numbers.
+/// Returns the columns that identify the students: their names, and whatever tells namesakes apart.
 pub(super) fn naming_columns(header: &[String], rows: &[Rc<Mark>]) -> Vec<usize> {
+    let mut naming = name_columns(header, rows);
+    for column in super::pasted_columns(rows) {
+        if !is_about_work(&title(header, column)) && separates_namesakes(column, &naming, rows) {
+            naming.push(column);
+        }
+    }
+    naming.sort_unstable();
+    naming
+}
+
+fn title(header: &[String], column: usize) -> Words {
+    header.get(column).map(|it| words(it)).unwrap_or_default()
+}
+
+fn is_about_work(title: &Words) -> bool {
+    OTHER_TITLES.iter().any(|&word| title.contains(word))
+}
+
+/// Returns whether `column` holds surnames, email addresses or student numbers, and differs between rows
+/// that `naming` takes for one student.
+fn separates_namesakes(column: usize, naming: &[usize], rows: &[Rc<Mark>]) -> bool {
+    let is_beside_name = naming.iter().any(|it| it.abs_diff(column) == 1);
+    let is_surname = |cell: &str| {
+        !cell.contains(|it: char| it.is_numeric() || it == ':')
+            && cell.contains(|it: char| it.is_alphabetic() && !it.is_lowercase())
+    };
+    // A mark has fewer digits, and a date has separators.
+    let is_number = |cell: &str| {
+        let digits = cell.trim_start_matches(char::is_alphabetic);
+        digits.len() >= 4 && digits.bytes().all(|it| it.is_ascii_digit())
+    };
+    let mut pairs = Vec::new();
+    for row in rows {
+        let name = Vec::from_iter(naming.iter().map(|&it| own_text(row, it))).join(" ");
+        let cell = own_text(row, column);
+        if name.trim().is_empty() {
+            continue;
+        } else if !(cell.contains('@') || is_number(cell) || is_beside_name && is_surname(cell)) {
+            return false;
+        }
+        pairs.push(format!("{name}\t{cell}").to_lowercase());
+    }
+    // In order, and without repeats.
+    let pairs = Words::from_iter(pairs);
+    let pairs = Vec::from_iter(pairs.iter().filter_map(|it| it.split_once('\t')));
+    let by_name = Vec::from_iter(pairs.chunk_by(|one, other| one.0 == other.0));
+    let namesakes = by_name.iter().filter(|pairs| pairs.len() > 1).count();
+    let distinct = Words::from_iter(pairs.iter().map(|(_, cell)| (*cell).to_owned())).len();
+    // A submission's number differs for most students, and a remark such as “Late” is shared by many.
+    (1..=by_name.len().div_ceil(2)).contains(&namesakes) && 2 * distinct > by_name.len() + namesakes
+}
+
+/// Returns the columns whose title says that they name the students, and those that have the names in the
+/// links. Failing both, it is the first that has words, or else whole numbers.
+fn name_columns(header: &[String], rows: &[Rc<Mark>]) -> Vec<usize> {
     let columns = super::pasted_columns(rows);
     let signed = rows.iter().filter(|row| !row.name.is_empty());
     let signed = Vec::from_iter(signed.map(|row| (row, Signature::new(&row.name))));
@@ -109,14 +163,11 @@ pub(super) fn naming_columns(header: &[String], rows: &[Rc<Mark>]) -> Vec<usize>
     }));
     let most = matches.iter().copied().max().unwrap_or(0);
     let is_titled = |column: usize| {
-        let title = header
-            .get(column)
-            .map(|title| words(title))
-            .unwrap_or_default();
+        let title = title(header, column);
         title
             .iter()
             .any(|word| word.ends_with("name") || TITLES.contains(&&**word))
-            && !OTHER_TITLES.iter().any(|&word| title.contains(word))
+            && !is_about_work(&title)
     };
     // A few matches are chance, or a remark about another student.
     let named = columns

@@ -76,6 +76,41 @@ fn a_student_need_not_write_her_name_as_the_teacher_does() {
 }
 
 #[test]
+fn namesakes_stay_apart_without_a_header() {
+    for [one, other] in [
+        ["Li", "Wu"],
+        ["4711", "s4712"],
+        ["li@example.edu", "wu@example.edu"],
+    ] {
+        let rows = [
+            format!("Zoë|{one}|7.5>Zoë>zone"),
+            format!("Zoë|{other}|9>Zoë>hint"),
+            format!("Zoë|{one}|8>Zoë>next"),
+        ];
+        for header in ["", "Prénom|Autre|Note"] {
+            assert_eq!(
+                totals(header, &rows.each_ref().map(String::as_str)),
+                [format!("Zoë {one} 2"), format!("Zoë {other} 1")]
+            );
+        }
+    }
+    let numbered = [
+        "1001|Zoë>Zoë>zone",
+        "1002|Zoë>Zoë>hint",
+        "1003|Cy>Cy>zone",
+        "1004|Cy>Cy>hint",
+    ];
+    assert_eq!(totals("", &numbered), ["Zoë 2", "Cy 2"]);
+    let remarked = [
+        "Zoë|Late>Zoë>zone",
+        "Zoë|Early>Zoë>hint",
+        "Cy|Late>Cy>zone",
+        "Di|Late>Di>zone",
+    ];
+    assert_eq!(totals("", &remarked), ["Zoë 2", "Cy 1", "Di 1"]);
+}
+
+#[test]
 fn rows_without_a_name_go_by_their_links() {
     let copied = [
         "Outlive a zone>Zoë>zone",
