@@ -109,16 +109,19 @@ fn the_hash_space_needs_no_partitioner() {
 #[test]
 fn an_assumption_is_saved_and_can_be_settled_later() {
     let saved = serde_json::to_string(&topic(None, None)).unwrap();
-    let mut restored: Topology = serde_json::from_str(&saved).unwrap();
-    assert_eq!(asked(plan::locate(&restored, ["a"])), Some("partitioner"));
-    restored
-        .settle("sarama".parse().ok(), "long".parse().ok())
-        .unwrap();
-    let locate = |topic: &Topology| plan::locate(topic, keys("")).unwrap();
-    assert_eq!(
-        locate(&restored),
-        locate(&topic(Some("sarama"), Some("long")))
-    );
+    let released = include_str!("../../../vectors/saved/unknown-partitioner.json");
+    for saved in [&*saved, released] {
+        let mut restored: Topology = serde_json::from_str(saved).unwrap();
+        assert_eq!(asked(plan::locate(&restored, ["a"])), Some("partitioner"));
+        restored
+            .settle("sarama".parse().ok(), "long".parse().ok())
+            .unwrap();
+        let locate = |topic: &Topology| plan::locate(topic, keys("")).unwrap();
+        assert_eq!(
+            locate(&restored),
+            locate(&topic(Some("sarama"), Some("long")))
+        );
+    }
 }
 
 #[test]
