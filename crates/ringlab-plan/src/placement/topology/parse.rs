@@ -157,7 +157,7 @@ impl Topology {
                 .collect(),
             key_types: match system {
                 Source::Cassandra => Some("text, uuid or text,int"),
-                Source::Kafka => Some("string, integer, long or hex"),
+                Source::Kafka => Some("string, long or hex"),
                 _ => None,
             },
             placement: None,

@@ -100,6 +100,10 @@ fn a_dump_answers_for_what_it_shows() {
 
 #[test]
 fn the_hash_space_needs_no_partitioner() {
+    assert_eq!(
+        topic(None, None).description(),
+        "Kafka (unknown partitioner)"
+    );
     let growth = Change::Edits(vec![Edit::Partitions(5)]);
     let analysis = plan::plan(&topic(None, None), &growth, &Options::default()).unwrap();
     assert_eq!(asked(analysis.with_hash_space().finish()), None);

@@ -124,6 +124,8 @@ impl Router for Topic {
     fn description(&self) -> String {
         if self.settings.is_internal() {
             return "Kafka (internal topic)".to_owned();
+        } else if self.settings.is_assumed {
+            return "Kafka (unknown partitioner)".to_owned();
         }
         format!(
             "Kafka ({} partitioner)",
