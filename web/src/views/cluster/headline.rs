@@ -93,6 +93,7 @@ fn sentences(
     };
     let name = |node| name_of(state, node);
     let mut details = health::details(&frame.health);
+    details.extend(health::network(&name, &frame.health, &frame.impairments));
     details.extend(health::failures(&name, &frame.health));
     if tone == Tone::Good && has_copies(state) {
         details.extend(change.and_then(change::primaries));

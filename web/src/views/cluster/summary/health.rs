@@ -53,8 +53,11 @@ pub(crate) fn failures(name: Names<'_>, health: &ClusterHealth) -> Option<String
 }
 
 fn has_faults(health: &ClusterHealth) -> bool {
-    let is_all_up = health.down.is_empty() && health.dead.is_empty() && health.starting.is_empty();
-    !is_all_up || health.under_replicated > 0
+    !is_all_up(health) || health.under_replicated > 0
+}
+
+fn is_all_up(health: &ClusterHealth) -> bool {
+    health.down.is_empty() && health.dead.is_empty() && health.starting.is_empty()
 }
 
 /// Says which nodes cannot serve and why, or else what is wrong with the network.
@@ -72,6 +75,16 @@ pub(crate) fn status(name: Names<'_>, health: &ClusterHealth, impairments: &Impa
         &Vec::from_iter(faulty.chain(dead)),
         starting(name, health).or_else(|| impairment(name, impairments)),
     )
+}
+
+/// Says what is wrong with the network, if the [`status`] is about nodes instead.
+pub(crate) fn network(
+    name: Names<'_>,
+    health: &ClusterHealth,
+    impairments: &Impairments,
+) -> Option<String> {
+    let impairment = impairment(name, impairments).filter(|_| !is_all_up(health))?;
+    Some(format!("Also, {impairment}."))
 }
 
 pub(crate) const fn has_loss(health: &ClusterHealth) -> bool {

@@ -155,8 +155,13 @@ fn a_node_that_is_down_comes_before_network_trouble() {
         health::status(&name, &cluster, &network),
         "All 2 nodes are up, but messages from node-9 to node-3 are lost."
     );
+    assert_eq!(health::network(&name, &cluster, &network), None);
     cluster.down = vec![(NodeId(3), Condition::Crashed)];
     assert_eq!(health::status(&name, &cluster, &network), "node-3 is down.");
+    assert_eq!(
+        health::network(&name, &cluster, &network).unwrap(),
+        "Also, messages from node-9 to node-3 are lost."
+    );
     cluster.dead = vec![(NodeId(5), "node-5".to_owned())];
     assert_eq!(
         health::status(&name, &cluster, &network),
