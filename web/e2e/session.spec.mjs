@@ -1,5 +1,6 @@
 // The user's work survives Back, a reload and sharing.
 
+import { createHash } from 'node:crypto';
 import { inflateSync } from 'node:zlib';
 
 import { expect, file, test } from './support/plan.mjs';
@@ -67,6 +68,17 @@ test('the address of an opened plan keeps it, with later changes', { tag: '@long
   expect(await plan.json()).toEqual(before);
   await plan.role('link', 'Cluster').click();
   await expect(page).toHaveURL(/#v3\./);
+});
+
+test('a plan that is too large for a link says so, until it is smaller', { tag: '@long' }, async ({ plan, page }) => {
+  const name = (index) => createHash('sha384').update(`${index}`).digest('hex');
+  await plan.open();
+  await plan.text.fill(Array.from({ length: 1_000 }, (_, index) => `n${name(index)}`).join('\n'));
+  await expect(page.getByRole('alert')).toContainText('The address does not save this plan');
+  await plan.click('Copy link');
+  await expect(page.getByRole('alert')).toContainText('No link was copied');
+  await plan.text.fill('a\nb');
+  await expect(page.getByRole('alert')).toBeHidden();
 });
 
 test('a link reads its key file as before, and says when keys differ', { tag: '@long' }, async ({ plan, page }) => {

@@ -215,7 +215,12 @@ impl Replies {
             LinkReply::PlanEncoded(prefix) => {
                 match &prefix {
                     Err(reason) => problem.set(Some(Problem::PlanTooLarge(reason.clone()))),
-                    Ok(_) if matches!(**problem, Some(Problem::PlanTooLarge(_))) => {
+                    Ok(_)
+                        if matches!(
+                            **problem,
+                            Some(Problem::PlanTooLarge(_) | Problem::NotShared(_))
+                        ) =>
+                    {
                         problem.set(None)
                     }
                     Ok(_) => {}
