@@ -72,6 +72,20 @@ test('lines that could be keys or columns offer both readings', { tag: '@long' }
   }
 });
 
+test('a doubtful decimal mark or space offers both readings', { tag: '@long' }, async ({ plan }) => {
+  for (const [text, reading, outcome] of [
+    ['key,hits\na,1.200\nb,3.750', 'With a decimal point: 1,234.5', '2 rows, 5 requests'],
+    ['key,hits\na,1.200\nb,3.750', 'With a decimal comma: 1.234,5', '2 rows, 4,950 requests'],
+    ['a\na \nb', 'Keep them in the keys', 'Using 3 keys'],
+    ['a\na \nb', 'Remove the spaces', 'Using 2 keys'],
+  ]) {
+    await plan.field('Keys to load').fill(text);
+    await plan.click('Load pasted keys');
+    await plan.click(reading);
+    await expect(plan.keys).toContainText(outcome);
+  }
+});
+
 test('a key that is not UTF-8 stops the load until an encoding is chosen', { tag: '@long' }, async ({ plan }) => {
   await plan.load(file('menu.csv', Buffer.from('key,hits\ntea,1\ncafé,2\n', 'latin1')));
   await expect(plan.keys.getByRole('alert')).toContainText('line 3: "caf\\xe9" is not UTF-8');
