@@ -7,7 +7,7 @@ import { expectAccessible } from '../support/test.mjs';
 
 const view = 'cluster?simple';
 const stepsOf = (cluster) => cluster.role('listbox', 'Changes').getByRole('option');
-const namesOf = (steps) => steps.evaluateAll((all) => all.map((one) => one.ariaLabel));
+const namesOf = (steps) => steps.locator('.hidden').allTextContents();
 
 test(
   'a change’s figures are those of an independent ring and of Plan, and stay in the history',

@@ -190,11 +190,14 @@ fn Step(props: &StepProps) -> Html {
         props.placement.peak(after)
     );
     html! {
-        <div id={props.id.clone()} {class} role="option" aria-selected={props.is_selected.to_string()} aria-label={name} {onclick}>
-            <span class="history-label">{ prose(&label) }</span>
-            <span class="history-moved"><strong>{ figure }</strong>{ word }</span>
-            <svg class="history-ribbons" viewBox="0 0 10 1000" preserveAspectRatio="none">{ draw_ribbons(change, props.placement) }</svg>
-            { bar(after, props.placement) }
+        <div id={props.id.clone()} {class} role="option" aria-selected={props.is_selected.to_string()} {onclick}>
+            <span class="hidden">{ name }</span>
+            <div class="history-drawing" aria-hidden="true">
+                <span class="history-label">{ prose(&label) }</span>
+                <span class="history-moved"><strong>{ figure }</strong>{ word }</span>
+                <svg class="history-ribbons" viewBox="0 0 10 1000" preserveAspectRatio="none">{ draw_ribbons(change, props.placement) }</svg>
+                { bar(after, props.placement) }
+            </div>
         </div>
     }
 }
