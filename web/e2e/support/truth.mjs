@@ -80,12 +80,13 @@ export async function expectDrawn(cluster) {
   // During a change, a dot moves once its key is copied, and the table's counts only at the commit.
   const caption = (await picture.locator('.ownership-caption').textContent()) ?? '';
   const isMoving = 'Planned' in rows[0] && !caption.includes(', 0 so far');
-  const total = await picture.locator('[data-layer=centre]').textContent();
+  // A small ring has no room for the total.
+  const [total] = await picture.locator('[data-layer=centre]').allTextContents();
   // A dead node's column is empty, so its keys have no primary until they have been copied.
   const dead = await picture.locator('[data-status=dead]').evaluateAll((all) => all.map((it) => it.dataset.node));
   for (const node of isMoving ? [] : dead) expect(await held(picture, node), `dead ${node}`).toBe(0);
-  if (!total?.includes('in view') && dead.length === 0)
-    expect(await dots(picture, 'column'), caption).toHaveLength(number(/[\d,]+/.exec(total ?? '')?.[0]));
+  if (total && !total.includes('in view') && dead.length === 0)
+    expect(await dots(picture, 'column'), caption).toHaveLength(number(/[\d,]+/.exec(total)?.[0]));
   for (const { Node, Status, Keys, Copies } of isMoving ? [] : rows)
     expect(await inColumn(picture, Node), `${Node}: ${caption}`).toBe(number(Status === 'dead' ? Copies : Keys));
   const isSettled = !('Planned' in rows[0]) && rows.every((row) => row.Status === 'up' || row.Status === 'removed');
