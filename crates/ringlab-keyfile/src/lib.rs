@@ -2,7 +2,7 @@
 //!
 //! Every guess is made from the first 64 KiB, shown in the [`Report`], and overridden by an
 //! option. Memory is bounded, and the result does not depend on how the input is chunked.
-//! `docs/key-files.md` lists the formats and the rules.
+//! `docs/reference/topologies.md` lists the formats and the rules.
 //!
 //! ```
 //! use ringlab_keyfile::{Options, ReadError, Reader, Syntax};

@@ -3,7 +3,7 @@
 //!
 //! Lookups identify a node by its index in [`Placement::nodes`], so they neither allocate nor clone
 //! a name. [`registry`] lists the placements that can be chosen by name. See
-//! `docs/choosing.md` for help choosing an algorithm.
+//! `docs/guides/choosing.md` for help choosing an algorithm.
 
 mod anchor;
 mod bounded;

@@ -1,7 +1,7 @@
 //! A cluster as its operator describes it: the nodes, and the system that places keys on them.
 //!
 //! [`Topology`] holds the nodes and applies [`Edit`]s. Everything specific to one system is behind
-//! the `Router` trait. See `docs/topologies.md` for the supported files and settings.
+//! the `Router` trait. See `docs/reference/topologies.md` for the supported files and settings.
 
 mod assumptions;
 mod brokers;

@@ -1,8 +1,9 @@
 //! The declaration of every cluster-wide setting.
 //!
-//! Validation, the journal, the broadcast, the server's API and `docs/settings.md` all derive from
-//! this table. To add a setting, give [`Settings`] a field, and append an entry with the next id.
-//! Ids are stored and sent, and links contain the names of the variants, so neither may change.
+//! Validation, the journal, the broadcast, the server's API and `docs/reference/settings.md` all
+//! derive from this table. To add a setting, give [`Settings`] a field, and append an entry with
+//! the next id. Ids are stored and sent, and links contain the names of the variants, so neither
+//! may change.
 
 use crate::ring::REPLICAS_MAX;
 use crate::store::model::pair::VALUE_BYTES_MAX;
