@@ -1,6 +1,7 @@
 // Links: what they carry, older versions, and broken ones.
 
 import { execFile } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
@@ -40,6 +41,24 @@ test(
     expect(stdout).toContain(`digest ${digest}`);
   },
 );
+
+test('a link replays natively on its own key file, and on no other', { tag: '@long' }, async ({ cluster }, info) => {
+  const [same, other] = ['ada', 'ben'].map((name) => {
+    writeFileSync(info.outputPath(name), `user_id,email,hits\nu1,${name}@example.org,5\nu2,cy@example.org,7\n`);
+    return info.outputPath(name);
+  });
+  await cluster.open();
+  await cluster.tab('Keys');
+  await cluster.controls.locator('input[type=file]').setInputFiles(same);
+  await cluster.choose('Key column', 'email');
+  await expect(cluster.controls.locator('th.used').first()).toHaveText('email');
+  await cluster.click('Add node');
+  await cluster.finish();
+  const link = await cluster.copyLink();
+  const replay = (keys) => promisify(execFile)(SIMULATOR, ['--link', link, '--keys', keys]);
+  expect((await replay(same)).stdout).toContain(`digest ${await cluster.digest()}`);
+  await expect(replay(other)).rejects.toThrow('has other keys');
+});
 
 test('a paused link stays at its time while the page renders slowly', { tag: '@long' }, async ({ cluster, page }) => {
   const link = { rate: 1_000, seconds: 1 };
