@@ -4,8 +4,7 @@
 //! or on a node that cannot be asked. Between two calls of a `Cluster` no message is in flight, and every
 //! disk is at hand, even that of a crashed node. So a key goes once no node has a value for it, even in a hint.
 //!
-//! A scan finds those keys. Writes and the passing of time pay for it, so that no call takes long. While the
-//! replicas agree, a delete needs no scan, and purges its own tombstone.
+//! A scan finds those keys. Writes and the passing of time pay for it, so that no call takes long.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -47,40 +46,11 @@ impl Collector {
 }
 
 impl Cluster {
-    /// Collects after a write of `bytes` to `key` that has left `record`, or has failed.
-    pub(super) fn collect_after_write(
-        &mut self,
-        key: &Key,
-        bytes: usize,
-        record: Option<&Siblings>,
-    ) {
-        if !record.is_some_and(|record| self.purge_at_once(key, record)) {
-            self.collector.expect_garbage_at(record.map_or(0, due_at));
-        }
+    /// Collects after a write of `bytes` that has left `record`, or has failed.
+    pub(super) fn collect_after_write(&mut self, bytes: usize, record: Option<&Siblings>) {
+        self.collector.expect_garbage_at(record.map_or(0, due_at));
         let written = (bytes as u64 + RECORD_BYTES) * u64::from(self.placement.sizes.replication.n);
         self.collect(SCANNED_PER_WRITTEN * written);
-    }
-
-    /// Purges `record` if it has no value and no node has another. Returns whether it did.
-    fn purge_at_once(&mut self, key: &Key, record: &Siblings) -> bool {
-        if !self.replicas_agree || record.values().next().is_some() || self.is_busy() {
-            return false;
-        }
-        // Then only the key's replicas have it, and there are no hints.
-        let replicas = self.placement.replicas(key.token());
-        let has_record = |id| self.driver.nodes()[id].cell(key).as_ref() == Some(record);
-        if !replicas.iter().all(has_record) {
-            return false;
-        }
-        for &id in replicas.iter() {
-            self.driver.node_mut(id).purge_tombstone(key, record);
-        }
-        true
-    }
-
-    fn is_busy(&self) -> bool {
-        let mut nodes = self.driver.nodes().values();
-        nodes.any(|node| node.requests_in_flight() > 0)
     }
 
     pub(super) fn collect_for(&mut self, span: Duration) {
@@ -91,7 +61,8 @@ impl Cluster {
         self.collector.budget += bytes;
         while self.collector.budget >= SLICE_BYTES {
             let is_due = self.collector.cursor > 0 || self.collector.due <= self.unix_millis();
-            if !is_due || self.is_busy() {
+            let mut nodes = self.driver.nodes().values();
+            if !is_due || nodes.any(|node| node.requests_in_flight() > 0) {
                 self.collector.budget = 0;
                 return;
             }

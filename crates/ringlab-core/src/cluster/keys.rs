@@ -253,7 +253,7 @@ impl Cluster {
         let record = self.request(request);
         #[cfg(feature = "serde")]
         let record = record.map(|record| self.forget_superseded(&key, record));
-        self.collect_after_write(&key, bytes, record.as_ref().ok());
+        self.collect_after_write(bytes, record.as_ref().ok());
         record
     }
 

@@ -38,23 +38,6 @@ fn a_tombstone_stays_only_while_a_crashed_node_has_the_value() {
 }
 
 #[test]
-fn while_the_replicas_agree_a_delete_leaves_nothing_but_the_values_that_it_has_not_read() {
-    let mut cluster = three().node("d").build().unwrap();
-    cluster.put("deleted", "ada").unwrap();
-    cluster.delete("deleted").unwrap();
-    let context = cluster.put("raced", "ada").unwrap().context.unwrap();
-    cluster.put("raced", "grace").unwrap();
-    cluster
-        .delete_with("raced", WriteOptions::new().context(context))
-        .unwrap();
-    assert_eq!(
-        ["deleted", "raced"].map(|key| records(&cluster, key)),
-        [0, 3]
-    );
-    assert_eq!(cluster.get("raced"), Ok(Some("grace".into())));
-}
-
-#[test]
 fn a_hint_on_a_crashed_node_revives_nothing() {
     let builder = three().n(2).w(2).setting("strictness", "sloppy");
     let mut cluster = builder.build().unwrap();

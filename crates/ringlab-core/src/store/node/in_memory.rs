@@ -97,11 +97,6 @@ impl MemoryNode {
         collected.expect("an engine in memory cannot fail");
     }
 
-    /// Purges the record of `key`, which must be `tombstone`.
-    pub(crate) fn purge_tombstone(&mut self, key: &Key, tombstone: &Siblings) {
-        self.replica.purge_known(key, tombstone);
-    }
-
     /// Makes later dots differ from those of any copy of this node that has other `entropy`.
     pub(crate) fn replace_actors(&mut self, entropy: u64) {
         self.replica.replace_actors(entropy);

@@ -10,8 +10,8 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{NewVersion, RequestId};
+use crate::store::storage::LsmError;
 use crate::store::storage::disk::NoDisk;
-use crate::store::storage::{LsmError, StorageEngine};
 
 impl Replica<NoDisk> {
     /// Returns the journal and the state with which this replica restarts.
@@ -71,22 +71,10 @@ impl Replica<NoDisk> {
             }
         }
         for (key, record) in garbage {
-            self.purge_known(key, record);
+            self.purge(key, record);
         }
         // This also syncs the journal, so that a restart cannot bring back a delivered hint.
         self.sync_logs()
-    }
-
-    /// Purges the record of `key`, which must be `record`.
-    pub(crate) fn purge_known(&mut self, key: &Key, record: &Siblings) {
-        debug_assert_eq!(self.storage.try_get(key).ok().as_ref(), Some(record));
-        // A tombstone adds nothing to the load, so without Merkle trees there is nothing else to update.
-        if self.trees.is_empty() && record.values().next().is_none() {
-            let removed = self.storage.engine_mut().put(key, &Siblings::default());
-            removed.expect("an engine in memory cannot fail");
-        } else {
-            self.purge(key, record);
-        }
     }
 
     /// Returns `record` with `write` as a new version of this node's actor, unless it is refused.
