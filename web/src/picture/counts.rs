@@ -13,6 +13,8 @@ use crate::format::text::plural;
 const DIGIT_WIDTH: f64 = 0.63;
 const LINE_HEIGHT: f64 = 1.2;
 const FONT_SIZE_MIN: f64 = 11.0;
+/// A longer upright line over an outer column would reach the ring. It is relative to the radius.
+const UPRIGHT_LENGTH_MAX: f64 = 0.55;
 
 /// How the counts are written, which depends on the width of a column.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -20,8 +22,11 @@ pub(crate) enum Counts {
     Hidden,
     /// In two lines, at this font size.
     Level(f64),
-    /// In one line that reads upwards, of this length.
-    Upright(f64),
+    /// In one line that reads upwards. It includes the change only if that stays clear of the ring.
+    Upright {
+        length: f64,
+        has_change: bool,
+    },
     /// Only for the node that is singled out.
     Subject,
 }
@@ -45,11 +50,19 @@ impl Counts {
         if size >= FONT_SIZE_MIN {
             return Self::Level(size.min(font_size_max(radius)));
         }
-        let line = lengths
-            .map(|[count, gained]| count + gained)
-            .max()
-            .unwrap_or(0);
-        Self::Upright(line as f64 * DIGIT_WIDTH * FONT_SIZE_MIN + 6.0)
+        Self::upright(lengths, radius)
+    }
+
+    /// Chooses the upright form, given the characters in each column's count and in its change.
+    fn upright(lengths: impl Iterator<Item = [usize; 2]> + Clone, radius: f64) -> Self {
+        let length = |has_change| {
+            let line = |[count, change]: [usize; 2]| count + change * usize::from(has_change);
+            let longest = lengths.clone().map(line).max().unwrap_or(0);
+            longest as f64 * DIGIT_WIDTH * FONT_SIZE_MIN + 6.0
+        };
+        let has_change = length(true) <= radius * UPRIGHT_LENGTH_MAX;
+        let length = length(has_change);
+        Self::Upright { length, has_change }
     }
 
     /// Returns the height that the counts take from the columns. New figures seldom change it.
@@ -57,7 +70,7 @@ impl Counts {
         match self {
             Self::Hidden => 0.0,
             Self::Level(_) | Self::Subject => 2.0 * LINE_HEIGHT * font_size_max(radius),
-            Self::Upright(length) => length.min(radius * 0.45),
+            Self::Upright { length, .. } => length.min(radius * 0.45),
         }
     }
 }
@@ -94,12 +107,13 @@ pub(super) fn draw(scene: &Scene, columns: &Columns) -> Html {
     let is_covered = columns.baseline - floor < columns.cards_height_min;
     let places = scene.nodes.iter().zip(&columns.xs).filter(|_| !is_covered);
     let labels = places.filter_map(|(node, &x)| {
-        let (size, angle) = match columns.counts {
-            Counts::Level(size) => (size, 0),
-            Counts::Upright(_) => (FONT_SIZE_MIN, -90),
+        let (size, angle, has_change) = match columns.counts {
+            Counts::Level(size) => (size, 0, true),
+            Counts::Upright { has_change, .. } => (FONT_SIZE_MIN, -90, has_change),
             Counts::Hidden | Counts::Subject => return None,
         };
         let [count, gained] = texts(node.keys);
+        let gained = if has_change { gained } else { String::new() };
         let is_level = angle == 0;
         let x = if is_level { x } else { x + size * 0.35 };
         Some(html! {
@@ -137,5 +151,20 @@ pub(super) fn draw(scene: &Scene, columns: &Columns) -> Html {
             <g>{ for labels }</g>
             { subject }
         </g>
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Counts;
+
+    #[test]
+    fn only_a_small_ring_leaves_the_change_out_of_upright_counts() {
+        let lengths = [["2,512", "+1,230"], ["124", ""]].map(|texts| texts.map(str::len));
+        let has_change = |radius| match Counts::upright(lengths.into_iter(), radius) {
+            Counts::Upright { has_change, .. } => has_change,
+            other => panic!("{other:?}"),
+        };
+        assert_eq!([115.0, 160.0].map(has_change), [false, true]);
     }
 }
