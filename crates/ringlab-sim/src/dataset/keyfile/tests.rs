@@ -165,7 +165,7 @@ fn parses_spreadsheet_exports() {
 
 #[test]
 fn quoted_fields_span_lines() {
-    let text = "\"a\nb\",1\nc,x\n\"d\"\"\r\n\",2\ne,y\n";
+    let text = "\"a\nb\",1\nc,x\n\"d\"\"\r\nf\",2\ne,y\n";
     let bad = [
         "line 3: requests \"x\": a whole number is expected, at most 1152921504606846976",
         "line 6: requests \"y\": a whole number is expected, at most 1152921504606846976",
@@ -173,7 +173,7 @@ fn quoted_fields_span_lines() {
     check(
         text,
         Format::Csv,
-        &[("a\nb", 1, 4), ("d\"\r\n", 2, 5)],
+        &[("a\nb", 1, 4), ("d\"\r\nf", 2, 6)],
         &bad,
     );
 }
