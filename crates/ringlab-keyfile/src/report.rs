@@ -38,7 +38,8 @@ pub struct Report {
     /// What a dump of Kafka records tells besides its keys. It is not serialized.
     #[serde(skip)]
     pub dump: Dump,
-    /// If the lines could be whole keys or columns: the format of the columns, and one line's.
+    /// Set if each line could be either one key or several columns. It holds the format that would
+    /// split the lines, and the fields of a sample line in that format.
     #[doc(hidden)]
     #[serde(skip)]
     pub possible_columns: Option<(Syntax, Vec<String>)>,

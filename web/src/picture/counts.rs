@@ -53,7 +53,8 @@ impl Counts {
         Self::upright(lengths, radius)
     }
 
-    /// Chooses the upright form, given the characters in each column's count and in its change.
+    /// Lays the counts out as vertical text. For each column, `lengths` has the number of characters
+    /// in its count, such as "2,512", and in its change, such as "+1,230".
     fn upright(lengths: impl Iterator<Item = [usize; 2]> + Clone, radius: f64) -> Self {
         let length = |has_change| {
             let line = |[count, change]: [usize; 2]| count + change * usize::from(has_change);

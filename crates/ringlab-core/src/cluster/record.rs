@@ -46,7 +46,7 @@ impl Record {
         Ok(())
     }
 
-    /// Appends the context.
+    /// Appends the causal context to `out`. A write that passes it back replaces these values.
     pub fn append_context(&self, out: &mut Vec<u8>) {
         DEPLOYMENT.append_context(self.token, &self.siblings, out);
     }

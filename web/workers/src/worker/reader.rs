@@ -24,7 +24,7 @@ const STEP_MS: f64 = 50.0;
 /// The number of bytes to read from the file at once.
 const CHUNK_BYTES: f64 = 1_048_576.0;
 
-/// The reader's answer to one step.
+/// What the reader's worker replies each time it is asked to read more of a file.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Answer {
     Progress(Loading),

@@ -77,7 +77,8 @@ pub(crate) fn status(name: Names<'_>, health: &ClusterHealth, impairments: &Impa
     )
 }
 
-/// Says what is wrong with the network, if the [`status`] is about nodes instead.
+/// Returns a sentence about a network fault while some node is not up. The [`status`] then
+/// describes only the nodes, so the fault would go unmentioned.
 pub(crate) fn network(
     name: Names<'_>,
     health: &ClusterHealth,
