@@ -111,8 +111,3 @@ fn check_size(bytes: usize) -> Result<(), ImportError> {
     }
     Ok(())
 }
-
-/// Strips the byte order mark that some editors put at the start of a file.
-fn strip_bom(text: &str) -> &str {
-    text.strip_prefix('\u{feff}').unwrap_or(text)
-}

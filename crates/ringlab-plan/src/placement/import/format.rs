@@ -1,6 +1,5 @@
 //! Detects the input format from keywords that are unique to one system.
 
-use super::strip_bom;
 use super::text::without_terminal_noise;
 
 /// A supported input format. See [`Self::detect`].
@@ -25,7 +24,7 @@ pub(super) enum Format {
 impl Format {
     /// Guesses the format of `text` without validating it. Returns `None` if no format matches.
     pub(super) fn detect(text: &str) -> Option<Self> {
-        without_terminal_noise(strip_bom(text))
+        without_terminal_noise(text)
             .lines()
             .find_map(Self::detect_line)
     }

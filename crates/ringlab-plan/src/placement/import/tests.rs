@@ -66,6 +66,13 @@ fn summary(topology: &Topology) -> String {
 }
 
 #[test]
+fn concatenated_lists_keep_no_byte_order_mark_in_a_name() {
+    let text = "\u{feff}a\r\nb\r\n\u{feff}c\r\n";
+    let topology = Topology::parse(text.as_bytes(), &ParseOptions::default()).unwrap();
+    assert_eq!(summary(&topology), "ring: a 1, b 1, c 1");
+}
+
+#[test]
 fn detects_format() {
     for (text, format) in [
         (fixture!("redis-moving-nodes-giver.txt"), Format::RedisNodes),

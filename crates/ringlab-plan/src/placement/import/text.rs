@@ -1,7 +1,7 @@
 //! Decodes a file and removes what a terminal session adds around its contents.
 
 use super::words::Word;
-use super::{ImportError, Position, check_size, strip_bom};
+use super::{ImportError, Position, check_size};
 
 /// Decodes UTF-8, or UTF-16 with a byte order mark. Invalid bytes become U+FFFD, which is
 /// harmless in a comment and rejected in a node's name.
@@ -30,15 +30,17 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<String, ImportError> {
             "found a zero byte: save the file as UTF-8, or as UTF-16 with a byte order mark";
         return Err(ImportError::new(position, message));
     }
-    Ok(without_terminal_noise(strip_bom(&text)))
+    Ok(without_terminal_noise(&text))
 }
 
-/// Removes colour codes, and blanks prompts, warnings and code fences. Line numbers are preserved.
+/// Removes byte order marks and colour codes, and blanks prompts, warnings and code fences. Line
+/// numbers are preserved.
 pub(super) fn without_terminal_noise(text: &str) -> String {
     let mut clean = String::with_capacity(text.len());
     for line in text.split_inclusive('\n') {
         let start = clean.len();
-        let mut parts = line.split("\x1b[");
+        // Each of several concatenated files can start with a mark.
+        let mut parts = line.trim_start_matches('\u{feff}').split("\x1b[");
         clean.extend(parts.next());
         let is_final = |character: char| character.is_ascii_alphabetic();
         clean.extend(parts.map(|part| part.split_once(is_final).map_or(part, |(_, rest)| rest)));
