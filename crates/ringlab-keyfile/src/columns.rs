@@ -1,6 +1,7 @@
 //! Decides which columns hold the keys, requests and bytes.
 
 pub(super) mod composite;
+pub(super) mod floats;
 mod names;
 
 pub(super) use self::names::STANDARD_NAMES;
@@ -31,6 +32,8 @@ pub(crate) struct Mapping {
     pub(super) unit: u64,
     /// Whether the file pads its fields.
     pub(super) trims_keys: bool,
+    /// Whether the options say where the keys are, which confirms keys that look like floats.
+    pub(super) is_key_chosen: bool,
 }
 
 impl Mapping {
@@ -133,10 +136,11 @@ pub(super) fn map(
             .unwrap_or(1),
         trims_keys: syntax.delimiter().is_some()
             && 2 * sample.rows.iter().filter(|row| is_padded(row)).count() > sample.rows.len(),
+        is_key_chosen,
     };
     columns.describe(&mapping, options, report);
     if !is_key_chosen {
-        columns.check_not_rounded(key)?;
+        floats::check_sample(columns.values(key), key)?;
     }
     let counts = requests
         .into_iter()
@@ -408,19 +412,6 @@ impl<'a> Columns<'a> {
         if !unused.is_empty() && mapping.requests.is_none() && options.requests_column.is_none() {
             report.note(format!("The numbers in {unused} are not used. If they are requests or bytes, set that column."));
         }
-    }
-
-    /// Refuses keys such as `1.23E+11`, which have lost their last digits.
-    fn check_not_rounded(&self, column: usize) -> Result<(), ReadError> {
-        let is_rounded = |key: &&str| key.contains("E+") && is_number(key);
-        self.values(column).find(is_rounded).map_or(Ok(()), |key| {
-            let message = format!(
-                "a spreadsheet seems to have rounded keys such as {key:?}, so export that column as \
-                 text, or choose column {} to take them as they are",
-                column + 1
-            );
-            Err(needs("keyColumn", message))
-        })
     }
 
     fn free(&self) -> impl Iterator<Item = usize> {

@@ -221,7 +221,12 @@ fn whole_lines(lines: &[&str], options: &Options) -> Result<Syntax, ReadError> {
     let is_chosen = options.key_column.as_deref() == Some("line");
     let splits = |&syntax: &Syntax| mostly(lines, |line| fields(line, syntax).len() > 1);
     let text_columns = [Syntax::SemicolonCsv, Syntax::Csv, Syntax::Spaces];
-    let counted = [Syntax::Tsv, Syntax::SemicolonCsv, Syntax::Csv];
+    let counted = [
+        Syntax::Tsv,
+        Syntax::SemicolonCsv,
+        Syntax::Csv,
+        Syntax::Spaces,
+    ];
     match (text_columns.into_iter().find(splits))
         .or_else(|| counted.into_iter().find(|&it| some_have_counts(lines, it)))
     {
@@ -231,16 +236,18 @@ fn whole_lines(lines: &[&str], options: &Options) -> Result<Syntax, ReadError> {
 }
 
 /// Returns whether some line looks like a key and its numbers. `tile:12,654` does so only among keys
-/// such as `tile:7`, since the delimiter may otherwise be part of a coordinate.
+/// such as `tile:7`, since the delimiter may otherwise be part of a coordinate. The same holds for
+/// `cart 7`, since many keys have a space before a number.
 fn some_have_counts(lines: &[&str], syntax: Syntax) -> bool {
     fn stem(key: &str) -> &str {
         key.trim_end_matches(|char: char| char.is_ascii_digit())
     }
-    let has_peers = |key| lines.iter().any(|line| stem(line) == stem(key));
+    let stems = BTreeSet::from_iter(lines.iter().map(|line| stem(line)));
     lines.iter().any(|line| match fields(line, syntax)[..] {
         [_, _, ..] if syntax == Syntax::Tsv => true,
         [key, ref numbers @ ..] if !numbers.is_empty() => {
-            numbers.iter().all(|field| is_number(field)) && (stem(key) == key || has_peers(key))
+            let is_plain = stem(key) == key && syntax != Syntax::Spaces;
+            numbers.iter().all(|field| is_number(field)) && (is_plain || stems.contains(stem(key)))
         }
         _ => false,
     })

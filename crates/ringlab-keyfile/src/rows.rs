@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use ringlab_core::keyspace::{KEY_BYTES_MAX, KeyError};
 
-use super::columns::{Mapping, composite};
+use super::columns::{Mapping, composite, floats};
 use super::options::needs;
 use super::report::excerpt;
 use super::split::{Fields, Record, kafka};
@@ -50,6 +50,7 @@ impl Rows {
         let is_literal = matches!(mapping.syntax, Syntax::Json | Syntax::JsonLines)
             || options.format == Some(Syntax::Lines);
         let is_edited = mapping.syntax.delimiter().is_some()
+            || mapping.syntax == Syntax::Uniq
             || mapping.syntax == Syntax::Lines && options.format.is_none();
         Self {
             doubts_spaces: is_edited && options.trim_keys.is_none() && !mapping.trims_keys,
@@ -85,12 +86,23 @@ impl Rows {
                 return Ok(());
             }
             Ok(row) if self.doubts_spaces && is_padded(&row.key) => {
+                let key = trim(&row.key);
+                let padding = if key == row.key.trim_ascii() {
+                    "spaces"
+                } else {
+                    "invisible characters"
+                };
                 let message = format!(
-                    "line {line}: the key {:?} has spaces around it, which change its owner, so \
+                    "line {line}: the key {:?} has {padding} around it, which change its owner, so \
                      choose whether to trim them",
-                    excerpt(&row.key)
+                    excerpt(key)
                 );
                 return Err(needs("trimKeys", message));
+            }
+            Ok(row) if !self.mapping.is_key_chosen => {
+                // In a sorted file, the ids that are long enough to be rounded follow the sample.
+                floats::check_not_rounded(&row.key, self.mapping.key)?;
+                self.deliver(&row, report, sink)
             }
             row => row.and_then(|row| self.deliver(&row, report, sink)),
         };
@@ -244,12 +256,14 @@ impl Rows {
                     },
                 }
             };
+        let has_quotes = self.mapping.syntax.delimiter().is_some();
         let value = |column: usize| {
             let field = fields.get(column).ok_or(BadRowReason::NoKey)?;
             Ok(match (self.options.trim_keys, trims_keys) {
                 (Some(false), _) | (None, false) => field,
                 (_, true) => unquote(field),
-                (Some(true), false) => field.trim_ascii(),
+                (Some(true), false) if has_quotes && !field.starts_with(b"\"") => unquote(field),
+                (Some(true), false) => trim(field),
             })
         };
         let key = match &self.mapping.key_rest[..] {
@@ -274,12 +288,23 @@ impl Rows {
 }
 
 fn is_padded(key: &[u8]) -> bool {
-    (1..key.len()).contains(&key.trim_ascii().len())
+    (1..key.len()).contains(&trim(key).len())
+}
+
+/// Removes spaces, which include the no-break spaces of web pages, and the byte order mark of a file
+/// that was appended to another.
+fn trim(field: &[u8]) -> &[u8] {
+    let field = field.trim_ascii();
+    if field.first().is_none_or(u8::is_ascii) && field.last().is_none_or(u8::is_ascii) {
+        return field;
+    }
+    let is_padding = |char: char| char.is_whitespace() || char == '\u{feff}';
+    str::from_utf8(field).map_or(field, |text| text.trim_matches(is_padding).as_bytes())
 }
 
 /// Removes padding, and the quotes that a CSV parser leaves when they follow a space.
 fn unquote(field: &[u8]) -> &[u8] {
-    match field.trim_ascii() {
+    match trim(field) {
         [b'"', inner @ .., b'"'] => inner,
         field => field,
     }

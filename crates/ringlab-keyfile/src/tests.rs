@@ -242,6 +242,7 @@ fn the_option_that_an_ambiguous_file_names_settles_it() {
         (b"New York\nRome\nSan Jose", "format", "lines", "New York=1"),
         (b"a|5\nb|6", "format", "pipes", "a=5"),
         (b"a\nb,500\nc", "format", "csv", "a=1 b=500 c=1"),
+        (b"u:1\nu:2 500\nu:3", "format", "spaces", "u:1=1 u:2=500"),
         (
             b"u:1\nu:2;500\nu:3",
             "format",
@@ -273,6 +274,44 @@ fn spaces_around_a_key_are_neither_kept_nor_removed_unasked() {
     assert_eq!(outcome(b"a\nb ", r#"{"format":"lines"}"#), "a=1 b =1");
     assert_all_read_as("a=1 b =1", &[r#"["a","b "]"#, "1) \"a\"\n2) \"b \""]);
     assert_all_read_as("a=1 b c=1 d=1", &["a\nb c\nd\n"]);
+}
+
+#[test]
+fn counted_keys_and_invisible_padding_are_asked_about_too() {
+    for (file, padded) in [
+        ("      1 a\n      1 b \n      1 c", "b "),
+        ("a\nb\u{a0}\nc", "b\u{a0}"),
+        // Each of two concatenated files has a byte order mark.
+        ("\u{feff}a\n\u{feff}b\nc", "\u{feff}b"),
+        ("a,1\n\u{feff}b,1\nc,1", "\u{feff}b"),
+        ("\"a\",1\n\u{feff}\"b\",1\n\"c\",1", "\u{feff}\"b\""),
+    ] {
+        let outcome = |options| outcome(file.as_bytes(), options);
+        assert_eq!(outcome("{}"), "needs trimKeys", "{file:?}");
+        assert_eq!(outcome(r#"{"trimKeys":true}"#), "a=1 b=1 c=1");
+        let kept = format!("a=1 {padded}=1 c=1");
+        assert_eq!(outcome(r#"{"trimKeys":false}"#), kept);
+    }
+    assert_all_read_as("a=1 cart 7=1 é=1", &["a\ncart 7\né\n"]);
+}
+
+#[test]
+fn ids_that_were_saved_as_floats_are_not_taken_for_keys() {
+    let late = format!("id,hits\n{}1.2E+11,1\n", "77,1\n".repeat(HEAD_BYTES));
+    for file in [
+        "id,hits\n1.23457E+18,5\n",
+        "id;hits\n1,23457E+19;5\n",
+        r#"[{"id":1.2345678901234568e+18}]"#,
+        "id,hits\n1001.0,5\n1002.0,4\n",
+        "id;hits\n1001,00;5\n1002,00;4\n",
+        &late,
+    ] {
+        assert_eq!(outcome(file.as_bytes(), "{}"), "needs keyColumn");
+        let (_, report) = read(file.as_bytes(), r#"{"keyColumn":"1"}"#).unwrap();
+        assert_eq!(report.bad_rows, 0);
+    }
+    assert_all_read_as("1.0=5 1.1=4", &["key,hits\n1.0,5\n1.1,4\n"]);
+    assert_all_read_as("10.0.0.0=1 pipe+11=1", &["10.0.0.0\npipe+11\n"]);
 }
 
 #[test]
