@@ -2,7 +2,8 @@
 
 import { readFileSync } from 'node:fs';
 
-import { expect, test } from './support/course.mjs';
+import { Cluster } from './support/cluster.mjs';
+import { Course, expect, test } from './support/course.mjs';
 import { expectAccessible } from './support/test.mjs';
 
 const RELEASED = readFileSync(
@@ -11,6 +12,18 @@ const RELEASED = readFileSync(
 )
   .trim()
   .split('\n');
+
+/** Solves the challenge `lost-write`. */
+async function loseWrite(course) {
+  await expect(course.challenge).toContainText('Not solved yet · 0 of 3 actions');
+  const [, spared] = /without touching (node\d)/.exec(await course.challenge.textContent());
+  await course.cluster.role('switch', 'Hold messages').check();
+  await course.send('Put');
+  await course.decide((text) => (text.includes(`→ ${spared}`) ? 'Drop' : 'Deliver'));
+  for (const node of ['node1', 'node2', 'node3'].filter((other) => other !== spared))
+    await course.act(node, 'Wipe disk');
+  await expect(course.challenge).toContainText('Solved · 3 of 3 actions');
+}
 
 test(
   'a student loses a write in their own variant, and a teacher marks the link',
@@ -22,14 +35,7 @@ test(
     await field.fill(name);
     await field.press('Enter');
     await expect(cluster.role('textbox', 'Key')).not.toHaveValue('city');
-    await expect(course.challenge).toContainText('Not solved yet · 0 of 3 actions');
-    const [, spared] = /without touching (node\d)/.exec(await course.challenge.textContent());
-    await cluster.role('switch', 'Hold messages').check();
-    await course.send('Put');
-    await course.decide((text) => (text.includes(`→ ${spared}`) ? 'Drop' : 'Deliver'));
-    for (const node of ['node1', 'node2', 'node3'].filter((other) => other !== spared))
-      await course.act(node, 'Wipe disk');
-    await expect(course.challenge).toContainText('Solved · 3 of 3 actions');
+    await loseWrite(course);
     await expect(cluster.summary).toContainText('1 key was lost.');
     await expect(cluster.role('button', 'Dismiss the loss')).toHaveCount(0);
     await expectAccessible(page);
@@ -52,6 +58,7 @@ test(
     ]);
     await expect(table.getByRole('row').nth(2)).toContainText(`Ben${name}`);
     await expect(table.getByRole('row').nth(2)).toContainText('are those of line 1');
+    await expect(page.getByText(`${1 + RELEASED.length} of ${lines.length} solved.`)).toBeVisible();
     const totals = cluster.role('table', 'Totals').getByRole('row');
     await expect(totals).toHaveText([/^Student/, /^Li, Zoe1/, /^Ben0/]);
     await expectAccessible(page);
@@ -113,6 +120,21 @@ test(
     await expect(verdict).toContainText('Not solved yet');
   },
 );
+
+test('a solution reaches the tabs that are already open', { tag: ['@long', '@ci'] }, async ({ context, cluster }) => {
+  const tabs = [];
+  for (const fragment of ['#challenge/zone?name=Zoë', '#learn']) {
+    const tab = new Cluster(await context.newPage());
+    await tab.open(fragment);
+    await expect(tab.role('button', 'Copy my solutions (0)')).toBeVisible();
+    if (fragment !== '#learn') await tab.page.keyboard.press('Space');
+    tabs.push(tab);
+  }
+  await cluster.open('#challenge/lost-write?name=Zoë');
+  await loseWrite(new Course(cluster));
+  for (const tab of tabs) await expect(tab.role('button', 'Copy my solutions (1)')).toBeEnabled();
+  await expect(tabs[1].page.locator('.chapters .badge')).toHaveText(['Solved']);
+});
 
 test('a released solution is judged by its own rules', { tag: ['@long', '@ci'] }, async ({ cluster, course }) => {
   await cluster.open(`#${RELEASED[0]}`);

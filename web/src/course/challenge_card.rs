@@ -7,7 +7,7 @@ use super::progress;
 use super::solutions::{self, CopySolutions, Solutions};
 use crate::curriculum::address::{Address, Place, clean_name};
 use crate::curriculum::attempt::{Attempt, Status, Verdict};
-use crate::hooks::{action, use_channel, use_dispatch, use_engine};
+use crate::hooks::{action, use_channel, use_dispatch, use_engine, use_storage_changes};
 use crate::route::{Route, View};
 use crate::state::Action;
 use crate::ui::prose::prose;
@@ -37,6 +37,8 @@ pub(super) fn ChallengeCard(
 ) -> Html {
     let PanelProps { state, view, .. } = panel;
     let (engine, dispatch) = (use_engine(), use_dispatch());
+    // A student may solve each challenge in a tab of its own, and copy them all in any.
+    use_storage_changes();
     let latest = use_state_eq(|| None::<(u32, Verdict)>);
     let setter = latest.setter();
     let has_acted = state.has_acted;

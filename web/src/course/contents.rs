@@ -6,7 +6,7 @@ use super::marking::Marking;
 use super::solutions::{CopySolutions, Solution, Solutions};
 use super::{chapters, progress};
 use crate::curriculum::address::{Address, Chapter, Place, RESUME};
-use crate::hooks::use_shared;
+use crate::hooks::{use_shared, use_storage_changes};
 use crate::ui::widgets::Tone;
 
 #[derive(PartialEq, Properties)]
@@ -18,6 +18,7 @@ pub(crate) struct Props {
 /// Renders the Learn view.
 #[component]
 pub(crate) fn LearnView(props: &Props) -> Html {
+    use_storage_changes();
     // A link from 0.3.0 can name a lesson.
     let named = Place::parse(&use_shared().route.detail).map(Address::Step);
     // Revising a step does not make it the place to continue at.

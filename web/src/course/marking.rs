@@ -130,7 +130,7 @@ pub(super) fn Marking() -> Html {
                 <button class="button" onclick={ask(true)}>{ "Mark links" }</button>
                 <button class="button" aria-disabled={(!sheet.is_running).to_string()} onclick={ask(false)}>{ "Stop" }</button>
                 <button class="button" aria-disabled={(!can_save).to_string()} onclick={save}>{ "Download CSV" }</button>
-                <span role="status">{ tally(&sheet) }</span>
+                <span role="status">{ tally(&sheet, totals.as_ref().as_ref()) }</span>
                 if sheet.is_running {
                     <progress class="progress" max="1" value={ratio(sheet.rows.len() as u64, sheet.expected as u64).to_string()} aria-label="Marking" />
                 }
@@ -174,13 +174,12 @@ fn totals_table(totals: &Totals) -> Html {
     }
 }
 
-fn tally(sheet: &Sheet) -> String {
+/// Counts the rows whose verdict is “Solved”, so not a solution under another name.
+fn tally(sheet: &Sheet, totals: Option<&Totals>) -> String {
     let (done, all) = (sheet.rows.len(), sheet.expected);
-    let solved = sheet
-        .rows
-        .iter()
-        .filter(|row| row.status == Some(Status::Solved))
-        .count();
+    let foreign: usize = totals.map_or(0, |it| it.students.iter().map(|it| it.foreign).sum());
+    let is_solved = |row: &&Rc<Mark>| row.status == Some(Status::Solved);
+    let solved = sheet.rows.iter().filter(is_solved).count() - foreign;
     match all {
         0 => String::new(),
         _ if sheet.is_running => format!("Marking: {done} of {all}."),

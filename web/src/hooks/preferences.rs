@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use gloo::events::EventListener;
 use ringlab_core::internal::sorted::SortedMap;
 use web_sys::{Storage, window};
-use yew::{UseReducerHandle, hook, use_effect_with};
+use yew::{UseReducerHandle, hook, use_effect_with, use_force_update};
 
 use crate::state::{Action, Theme, ViewState};
 
@@ -96,6 +96,17 @@ pub(crate) fn stored(name: &str) -> Option<String> {
     UNSTORED
         .with_borrow(|values| values.get(name).cloned())
         .or_else(|| storage()?.get_item(name).ok()?)
+}
+
+/// Renders the component again whenever another tab changes what is [`stored`].
+#[hook]
+pub(crate) fn use_storage_changes() {
+    let update = use_force_update();
+    use_effect_with((), move |()| {
+        let listener = window()
+            .map(|page| EventListener::new(&page, "storage", move |_| update.force_update()));
+        move || drop(listener)
+    });
 }
 
 fn stored_theme() -> Option<Theme> {
