@@ -82,3 +82,39 @@ for (const keys of ['words', 5_000]) {
     },
   );
 }
+
+for (const keys of ['words', 'first']) {
+  test(
+    `the tally covers no marker on a phone, with the keys "${keys}"`,
+    { tag: '@long' },
+    async ({ cluster, page }) => {
+      await page.setViewportSize(WINDOWS[0]);
+      await cluster.open('');
+      if (keys === 'words') await cluster.click('12 words');
+      await cluster.role('slider', 'Copies of each key').fill('2');
+      await expect(cluster.result).toContainText('copies made');
+      await cluster.click('Put');
+      await cluster.click('Skip to the result');
+      const tally = await page.locator('[data-layer=tally] text').boundingBox();
+      for (const marker of await page.locator('[data-layer=markers] .o-backing').all()) {
+        const { x, y, width } = await marker.boundingBox();
+        const gap = (centre, start, length) => Math.max(start - centre, centre - start - length, 0);
+        const distance = Math.hypot(
+          gap(x + width / 2, tally.x, tally.width),
+          gap(y + width / 2, tally.y, tally.height),
+        );
+        // The backing is 2 px wider than the marker.
+        expect(distance).toBeGreaterThan(width / 2 - 2);
+      }
+      await expectLegible(page);
+    },
+  );
+}
+
+test('a narrow card has room to say that its node is suspect', { tag: '@long' }, async ({ cluster, page }) => {
+  await page.setViewportSize(WINDOWS[1]);
+  const actions = [ACTIONS[0], { at: 2e6, action: { Command: { Fault: { Partition: [4] } } } }];
+  await cluster.open({ nodes: 5, keys: 'none', seconds: 5, actions });
+  await expect(page.locator('#app [data-card=node-4]')).toContainText('suspect');
+  await expectLegible(page);
+});

@@ -66,8 +66,9 @@ pub(super) fn request_areas(scene: &Scene, layout: &Layout) -> Vec<Area> {
     let Some(Chip { at, half, .. }) = chip(layout, Stop::Coordinator, YOU) else {
         return Vec::new();
     };
+    let shift = if has_centred_tally(layout) { 0.1 } else { 0.7 };
     let mut areas = vec![Area::new(
-        (at.0 + half.0 * 0.7, at.1 + half.1 * 2.1),
+        (at.0 + half.0 * shift, at.1 + half.1 * 2.1),
         (half.0 * 2.2, 16.0),
     )];
     let nodes = scene.nodes.iter().filter(|_| !scene.is_crowded());
@@ -82,12 +83,7 @@ pub(super) fn request_areas(scene: &Scene, layout: &Layout) -> Vec<Area> {
     areas
 }
 
-pub(crate) fn draw(
-    scene: &Scene,
-    layout: &Layout,
-    player: Option<&Player>,
-    tally: Option<Tally>,
-) -> Html {
+pub(crate) fn draw(layout: &Layout, player: Option<&Player>, tally: Option<Tally>) -> Html {
     let user = player.map_or(YOU, |player| &player.story.user);
     let current = player.map_or(&[][..], |player| &player.story.steps[player.step].hops);
     let chips = [Stop::User, Stop::Client, Stop::Coordinator].map(|stop| {
@@ -114,18 +110,22 @@ pub(crate) fn draw(
         <g data-layer="request" class={layout.is_large().then_some("o-roomy")}>
             <g>{ idle.draw("o-replica") }</g>
             <g>{ for chips.into_iter().flatten() }</g>
-            <g>{ tally.and_then(|tally| counter(scene, layout, tally)) }</g>
+            <g>{ tally.and_then(|tally| counter(layout, tally)) }</g>
         </g>
     }
 }
 
+fn has_centred_tally(layout: &Layout) -> bool {
+    layout.levels.0 < CENTRED_TALLY_RADIUS
+}
+
 /// Draws a circle below the coordinator for each answer that it needs, filled once it has come.
-fn counter(scene: &Scene, layout: &Layout, tally: Tally) -> Option<Html> {
+fn counter(layout: &Layout, tally: Tally) -> Option<Html> {
     let Chip { at, half, .. } = chip(layout, Stop::Coordinator, YOU)?;
     let (pitch, text) = (half.1 * 1.2, tally.to_string());
     let (circles, y) = (pitch * f64::from(tally.needed), at.1 + half.1 + pitch * 0.9);
     let width = circles + 6.0 + width_of(&text) * 1.1;
-    let left = if scene.has_large_cards && layout.levels.0 < CENTRED_TALLY_RADIUS {
+    let left = if has_centred_tally(layout) {
         // Further right, it would cover the band and its markers.
         at.0 - width / 2.0 + 6.0
     } else {

@@ -89,7 +89,7 @@ pub(super) fn Picture(props: &Props) -> Html {
             <g>{ pin(scene, layout, player.is_none()) }</g>
             <g>{ player.as_ref().map(|player| actors::arrows(scene, layout, player)) }</g>
             <g>{ markers::draw(scene, layout) }</g>
-            <g>{ actors::draw(scene, layout, player.as_ref(), *tally) }</g>
+            <g>{ actors::draw(layout, player.as_ref(), *tally) }</g>
             <g>{ traced.and_then(|index| trace(scene, layout, index)) }</g>
         </>
     };

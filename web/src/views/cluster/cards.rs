@@ -121,7 +121,7 @@ fn footer(row: &NodeRow, state: &EngineState, table: &NodeTable) -> String {
         .min(table.total.keys)
         .saturating_sub(has_value.into());
     match (row.health, followed) {
-        (Health::Suspect, _) => "suspected".to_owned(),
+        (Health::Suspect, _) => "suspect".to_owned(),
         (Health::Down, _) => "marked down".to_owned(),
         (_, Some(_)) if others > 0 => plural(others, "other key", "other keys"),
         _ => String::new(),
