@@ -27,6 +27,15 @@ test(
   },
 );
 
+test('a failure names a slow node when a crash does not explain it', { tag: '@long' }, async ({ cluster, page }) => {
+  const get = { Request: ['Ada', { Get: { key: [...Buffer.from('cart')] } }] };
+  const actions = [{ Command: { Fault: { Crash: 1 } } }, { Slow: [2, 2_000] }, { Command: get }];
+  await cluster.open({ nodes: 3, keys: 'none', seconds: 3, actions: actions.map((action) => ({ at: 1e6, action })) });
+  await cluster.tab('Request');
+  await cluster.click('Skip to the result');
+  await expect(page.locator('.narration')).toContainText('node-1 is down, and none came from node-2 in time');
+});
+
 test('a value survives a removal, and its deletion can be undone', { tag: ['@long', '@ci'] }, async ({ cluster }) => {
   await cluster.open();
   await cluster.request('Put', 'semver', '<i>blue</i>');

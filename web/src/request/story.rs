@@ -370,6 +370,12 @@ fn conclusion(
         _ if has_no_version && !is_issuer_faulty => {
             "the replica that it tried first did not confirm it. Try again".to_owned()
         }
+        (_, Some(faulty)) if let Some(silent) = also_missed(round, name) => {
+            format!(
+                "it needed {}, but {faulty}, and none came from {silent} in time",
+                needed(round)
+            )
+        }
         (_, Some(faulty)) => format!("it needed {}, and {faulty}", needed(round)),
         (_, None) => format!("it needed {}, and got too few in time", needed(round)),
     };
@@ -379,6 +385,16 @@ fn conclusion(
         text += &format!(" The write stays on {writers}.");
     }
     (text, HopKind::Failure)
+}
+
+/// Names the nodes that are well but gave no answer in time, if their answers would have made a quorum.
+/// The faults of the others then do not explain a failure.
+fn also_missed(round: &Round, name: Names<'_>) -> Option<String> {
+    let counted = nodes_with(round, |it| it == ContactResult::Counted);
+    let mut silent = nodes_with(round, |it| it != ContactResult::Declined);
+    silent.retain(|node| !counted.contains(node) && round.faulty.iter().all(|it| it.0 != *node));
+    (!silent.is_empty() && counted.len() + silent.len() >= round.needed as usize)
+        .then(|| list(silent.into_iter().map(name)))
 }
 
 fn needed(round: &Round) -> String {
