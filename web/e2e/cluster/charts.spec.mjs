@@ -16,6 +16,7 @@ test('time charts show the workload, rewind, and overlay a branch', { tag: '@lon
   for (const key of ['Home', 'ArrowRight', 'Enter']) await reader.press(key);
   await expect(copies.locator('.time-readout')).toHaveText(`mean ${(1_000 * 3) / 8}`);
   await expect(cluster.clock).toHaveText('2.000 s');
+  await expect(copies.getByRole('img')).toHaveAccessibleName(/node-8: \d+, a later node: \d+/);
   const charts = await cluster.timeline.getByRole('figure').count();
   await expect(cluster.timeline.locator('.chart-rule'), 'one crosshair').toHaveCount(charts);
   await cluster.click('Crash node-3');

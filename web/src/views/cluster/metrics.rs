@@ -314,9 +314,15 @@ fn keys_per_node(samples: &[Sample], names: &[(NodeId, String)]) -> Vec<Series> 
                 .find(|entry| entry.0 == node)
                 .map_or(f64::NAN, |entry| entry.1 as f64)
         };
-        let name = name_of(names, node);
+        // After a rewind, the samples go on to nodes that have no name yet. Ids only grow.
+        let is_later = names.iter().all(|known| known.0 < node);
+        let name = if is_later {
+            "a later node".to_owned()
+        } else {
+            name_of(names, node)
+        };
         Series {
-            tag: Some(tag(&name)),
+            tag: (!is_later).then(|| tag(&name)),
             ..Series::new(name, Colour::Node(node), points(samples, held))
         }
     };
