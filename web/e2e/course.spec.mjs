@@ -1,10 +1,17 @@
 // The course: its steps, the cards on its picture, and held messages.
 
+import { readFileSync } from 'node:fs';
+
 import { BASE } from './support/address.mjs';
 import { CHAPTERS, expect, test } from './support/course.mjs';
 import { expectLegible } from './support/legible.mjs';
 import { runLink } from './support/run-link.mjs';
 import { expectAccessible } from './support/test.mjs';
+
+/** What the page of 1.1.0 stored for a student who had solved a challenge, and was at step 2 of chapter 7. */
+const RELEASED_STORAGE = JSON.parse(
+  readFileSync(new URL('../../crates/ringlab-compat/fixtures/1.1.0/local-storage.json', import.meta.url), 'utf8'),
+);
 
 const boxes = (locator) =>
   locator.evaluateAll((all) =>
@@ -164,7 +171,7 @@ test(
   async ({ cluster, course, page }) => {
     const link = (name) => cluster.role('link', name);
     await cluster.open('#learn');
-    await page.evaluate(() => localStorage.setItem('ringlab-place', 'learn/zones/2'));
+    await page.evaluate((entries) => void Object.assign(localStorage, entries), RELEASED_STORAGE);
     await link('Start: Copies and quorums').click();
     await expect(course.heading).toContainText('step 1 of 4');
     await cluster.idle();
@@ -174,9 +181,13 @@ test(
     await link('Start: Copies and quorums').click();
     await expect(course.heading).toContainText('step 1 of 4');
     await cluster.open('#learn');
-    await expect(page.locator('.chapters .badge')).toHaveText(['1 of 4 steps done']);
+    await expect(page.locator('.chapters .badge')).toHaveText(['1 of 4 steps done', 'Solved']);
     await expect(page.locator('.chapters .primary')).toHaveAttribute('href', '#resume/learn/quorums/2');
     await expect(page.locator('.chapters [href="#resume/learn/zones/2"]')).toHaveText('Continue');
+    await expect(cluster.role('button', 'Copy my solutions (1)')).toBeEnabled();
+    await link('Open the solution: Lose an acknowledged write').click();
+    await expect(course.challenge).toContainText('Solved · 3 of 3 actions');
+    await expect(course.challenge.getByRole('textbox')).toHaveValue('Zoë Li');
   },
 );
 

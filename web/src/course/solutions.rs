@@ -145,8 +145,21 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_solutions_that_1_1_0_stored_are_handed_in_as_it_copied_them() {
+        let storage: serde_json::Value = serde_json::from_str(include_str!(
+            "../../../crates/ringlab-compat/fixtures/1.1.0/local-storage.json"
+        ))
+        .unwrap();
+        let solutions = Solutions::parse(storage[SOLUTIONS_KEY].as_str().unwrap());
+        let page = "http://127.0.0.1:22001/some/where/ringlab/#";
+        assert_eq!(
+            solutions.to_hand_in("Zoë Li", page).concat(),
+            include_str!("../../../crates/ringlab-compat/fixtures/1.1.0/solutions.txt")
+        );
+    }
+
+    #[test]
     fn a_student_hands_in_only_her_own_solutions_and_learns_of_the_others() {
-        // As 1.1.0 stored them.
         let solutions = Solutions::parse(
             "challenge/zone?name=Zo%C3%AB v10.A\nchallenge/hint v10.B\nchallenge/zone?name=Cy v10.C\n",
         );

@@ -140,6 +140,29 @@ fn v11_link_identifies_its_keys_and_replays_a_cut() {
 }
 
 #[test]
+fn a_link_of_1_1_0_gives_the_cluster_that_its_page_showed() {
+    let link = Link::from_fragment(include_str!("../../fixtures/1.1.0/link.txt").trim_end());
+    let link = link.unwrap();
+    assert_eq!(link.spec.keys, KeySource::small_sample());
+    assert_eq!((link.actions.len(), link.at), (5, Instant(12_081_344)));
+    let keys = include_str!("../../../ringlab-sim/data/npm-downloads-5k.csv");
+    let keys = Loader::sample("sample", keys).unwrap().finish().keyspace;
+    let mut lab = Lab::open(link, keys).unwrap();
+    let frame = lab.frame(&Watch::default());
+
+    assert_eq!(frame.health.down, [(NodeId(2), Condition::Crashed)]);
+    assert_eq!(frame.health.under_replicated, 3_500);
+    let last_second = frame.series.unwrap().samples.pop().unwrap();
+    let copies = Vec::from_iter(last_second.keys.iter().map(|&(_, copies)| copies));
+    assert_eq!(copies, [3_362, 3_500, 3_453, 2_270, 2_418]);
+    let answer = &frame.user_requests[1].answer;
+    assert!(
+        matches!(answer, Some(Answer::Values(values)) if values.len() == 1 && values[0][..] == *b"Lisbon"),
+        "{answer:?}"
+    );
+}
+
+#[test]
 fn v6_link_replays_a_counter_a_range_and_a_watch() {
     let link = Link::from_fragment(include_str!("../../fixtures/link-v6/link.txt").trim_end());
     let link = link.unwrap();

@@ -477,3 +477,21 @@ fn released_solutions_still_solve_their_challenges() {
         );
     }
 }
+
+#[test]
+fn what_a_student_copied_in_1_1_0_keeps_its_verdict() {
+    let marks = mark(include_str!(
+        "../../../../../crates/ringlab-compat/fixtures/1.1.0/solutions.txt"
+    ));
+    let [mark] = &marks[..] else {
+        panic!("{marks:?}");
+    };
+    assert_eq!(
+        (&*mark.name, &*mark.challenge),
+        ("Zoë Li", "Lose an acknowledged write")
+    );
+    assert_eq!(
+        (mark.status, mark.actions),
+        (Some(Status::Solved), Some((3, 3)))
+    );
+}
