@@ -191,6 +191,22 @@ test(
   },
 );
 
+test(
+  'further puts leave the other user’s sibling in the graph',
+  { tag: '@long' },
+  async ({ cluster, course, page }) => {
+    await cluster.open('#learn/siblings/2');
+    await course.doStep();
+    for (const value of ['figs', 'kale']) {
+      await course.send('Put', value);
+      await cluster.click('Skip to the result');
+    }
+    await expect(page.locator('.mechanism')).toContainText('4 siblings, of which 3 are drawn');
+    const drawn = await page.locator('.version-graph .current strong').allTextContents();
+    expect(drawn.toSorted()).toEqual(['“bread, tea”', '“figs”', '“kale”']);
+  },
+);
+
 test('the first prediction counts', { tag: ['@long', '@ci'] }, async ({ cluster, course }) => {
   await cluster.open('#learn/quorums/3');
   await cluster.click('Porto');

@@ -66,6 +66,20 @@ fn rows(writes: &[KeyWrite], is_current: &[bool]) -> Vec<Vec<usize>> {
     (last.saturating_sub(ROWS - 1)..=last).map(row).collect()
 }
 
+/// Returns at most `room` writes of a row, in order. Each user's latest is the last to be left out, or
+/// one user's puts would seem to have replaced another's.
+fn drawn(writes: &[KeyWrite], row: &[usize], room: usize) -> Vec<usize> {
+    let mut row = row.to_vec();
+    while row.len() > room {
+        let has_later = |&place: &usize| {
+            let user = writes[row[place]].user;
+            row[place + 1..].iter().any(|&it| writes[it].user == user)
+        };
+        row.remove((0..row.len()).find(has_later).unwrap_or(0));
+    }
+    row
+}
+
 pub(super) fn draw(state: &EngineState) -> Html {
     let frame = &state.frame;
     let writes = &frame.writes;
@@ -100,7 +114,7 @@ pub(super) fn draw(state: &EngineState) -> Html {
     let mut edges = Path::default();
     let mut boxes = Vec::new();
     for (depth, row) in rows.iter().enumerate() {
-        let mut row = row[row.len().saturating_sub(columns)..].to_vec();
+        let mut row = drawn(writes, row, columns);
         // A write that continues a branch stays on that branch's side.
         sorted::sort_by_key(&mut row, |&index| {
             parents(writes, index)
@@ -137,9 +151,12 @@ pub(super) fn draw(state: &EngineState) -> Html {
             boxes.push(html! { <li class={is_current[index].then_some("current")} {style}>{ describe(writes, index, state) }</li> });
         }
     }
+    let is_shown = |&index: &usize| is_current[index] && places[index].is_some();
+    let shown = (0..writes.len()).filter(is_shown).count();
     let state = match is_current.iter().filter(|&&it| it).count() {
         0 => "no disk holds any of these".to_owned(),
         1 => "one is current".to_owned(),
+        siblings if siblings > shown => format!("{siblings} siblings, of which {shown} are drawn"),
         siblings => format!("{siblings} siblings, none of which has seen another"),
     };
     let which = if boxes.len() < writes.len() {
