@@ -124,6 +124,25 @@ function contents(test) {
     assert.ok(clear.time > tables.metadata.clear.time, 'the next clear counts as later than the saved one');
   });
 
+  test('a store of 1.1.0 opens with its nodes, values and ETags, and takes writes', async (tab) => {
+    const { tables, state } = JSON.parse(readFileSync(join(FIXTURES, '1.1.0/indexeddb.json'), 'utf8'));
+    const { etag } = state.keys.find(({ key }) => key === 'visits');
+    const opened = await tab.evaluate(async (tables) => {
+      await rows('shop', tables);
+      const store = await Store.open('shop');
+      const keys = store.list().map((key) => {
+        const { values, etag } = store.siblings(key);
+        return { key: typeof key === 'string' ? key : [...key], replicas: store.replicas(key), etag, values };
+      });
+      return JSON.stringify({ nodes: store.nodes, keys });
+    }, tables);
+    assert.deepEqual(JSON.parse(opened), state);
+    await tab.reload();
+    await tab.evaluate(async (ifMatch) => (await Store.connect('shop')).put('visits', '7', { ifMatch }), etag);
+    await tab.reload();
+    assert.equal(await tab.evaluate(async () => (await Store.connect('shop')).increment('visits')), 8);
+  });
+
   test('concurrent writes share a transaction, and expired records are deleted', async (tab) => {
     const seen = await tab.evaluate(async () => {
       let store = await Store.open('shop');
