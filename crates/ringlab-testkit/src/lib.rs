@@ -17,7 +17,7 @@ use std::{env, thread};
 pub use cluster::Cluster;
 pub use haproxy::Haproxy;
 pub use node::{Node, PASSWORD};
-pub use recorded::{fixture, move_recorded_peers};
+pub use recorded::{RELEASES, fixture, move_recorded_peers, releases_since};
 
 /// Only a broken test waits this long.
 const TIMEOUT: Duration = Duration::from_secs(90);

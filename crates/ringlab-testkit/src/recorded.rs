@@ -6,6 +6,19 @@ use std::hash::{DefaultHasher, Hasher};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+/// The releases that have an archive, oldest first.
+pub const RELEASES: [&str; 13] = [
+    "b63fe00", "83ff498e", "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0",
+    "0.9.0", "1.0.0", "1.1.0", "2.0.0",
+];
+
+/// Returns `first` and the later ones of [`RELEASES`].
+pub fn releases_since(first: &str) -> impl Iterator<Item = &'static str> {
+    let index = RELEASES.iter().position(|&release| release == first);
+    let index = index.expect("the release has an archive");
+    RELEASES.into_iter().skip(index)
+}
+
 /// Returns the path of a file or directory in a release's archive, which is unpacked on first use. All
 /// tests share the files, so copy them before you change them.
 pub fn fixture(release: &str, name: &str) -> PathBuf {

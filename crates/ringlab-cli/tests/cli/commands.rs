@@ -226,9 +226,7 @@ fn saved_settings_load_together_or_not_at_all() {
 
 #[test]
 fn the_saved_settings_of_each_release_load() {
-    for release in [
-        "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0",
-    ] {
+    for release in ringlab_testkit::releases_since("f2e16b7a") {
         let path = ringlab_testkit::fixture(release, "settings.json");
         let (server, saved) = (Server::start(&[]), std::fs::read(path).unwrap());
         let output = server.run(&["settings", "--load=-"], &saved);

@@ -110,11 +110,7 @@ fn it_reads_every_released_format() {
         assert_eq!(summary["complete"], true, "{directories:?}: {summary}");
         fs::read_to_string(workspace.path("backup")).unwrap()
     };
-    let releases = [
-        "b63fe00", "83ff498e", "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0",
-        "0.9.0", "1.0.0",
-    ];
-    for release in releases.map(|name| ringlab_testkit::fixture(name, "")) {
+    for release in ringlab_testkit::RELEASES.map(|name| ringlab_testkit::fixture(name, "")) {
         // Siblings are in the order of their dots, which differ between the clusters.
         let sorted = |backup: &str| {
             let sort = |line: &&str| {

@@ -6,23 +6,13 @@ use std::io::Read;
 use std::net::TcpListener;
 use std::path::PathBuf;
 
-use ringlab_testkit::{fixture, free_port, move_recorded_peers};
+use ringlab_testkit::{fixture, free_port, move_recorded_peers, releases_since};
 
 use super::{PEER_LISTEN, await_log};
 use crate::support::{Server, files, wait_until};
 
 const WITHOUT_CHECKSUMS: &str = "0.3.0";
 const WITH_CHECKSUMS: &str = "0.4.0";
-const FIXTURES: [&str; 8] = [
-    WITHOUT_CHECKSUMS,
-    WITH_CHECKSUMS,
-    "0.5.0",
-    "0.6.0",
-    "0.7.0",
-    "0.8.0",
-    "0.9.0",
-    "1.0.0",
-];
 const SECRET: &str = "--cluster-secret=test.secret";
 const MAY_BE_A_COPY: &str = "may be a copy";
 
@@ -87,7 +77,7 @@ fn warns_of_other_founding(server: &Server) -> bool {
 #[test]
 #[ignore = "slow"]
 fn two_foundings_refuse_each_other() {
-    for fixture in FIXTURES.map(Fixture::new) {
+    for fixture in releases_since(WITHOUT_CHECKSUMS).map(Fixture::new) {
         let _other = fixture.spawn_peer("b1", 1, &[]);
         await_other_founding(&mut fixture.spawn_peer("a2", 2, &[]));
     }
@@ -96,7 +86,7 @@ fn two_foundings_refuse_each_other() {
 #[test]
 #[ignore = "slow"]
 fn a_meeting_with_another_founding_is_remembered_until_it_is_accepted() {
-    for fixture in FIXTURES.map(Fixture::new) {
+    for fixture in releases_since(WITHOUT_CHECKSUMS).map(Fixture::new) {
         let mut server = fixture.spawn_peer("b2", 2, &[]);
         await_other_founding(&mut server);
         server.ok(&["node", "accept-loss", "2"]);
@@ -110,7 +100,7 @@ fn a_meeting_with_another_founding_is_remembered_until_it_is_accepted() {
 #[test]
 #[ignore = "slow"]
 fn the_handshake_offers_the_stored_founding() {
-    for fixture in FIXTURES.map(Fixture::new) {
+    for fixture in releases_since(WITHOUT_CHECKSUMS).map(Fixture::new) {
         let peer = TcpListener::bind(fixture.address(1)).unwrap();
         peer.set_nonblocking(true).unwrap();
         let _server = fixture.spawn_peer("a2", 2, &[]);
@@ -133,7 +123,7 @@ fn the_handshake_offers_the_stored_founding() {
 #[test]
 #[ignore = "slow"]
 fn former_members_do_not_found_the_cluster_again() {
-    for fixture in FIXTURES.map(Fixture::new) {
+    for fixture in releases_since(WITHOUT_CHECKSUMS).map(Fixture::new) {
         let join = format!("--join={},{}", fixture.address(1), fixture.address(2));
         let servers =
             [1, 2].map(|number| fixture.spawn_peer("empty", number, &[&join, "--expect=2"]));
@@ -206,7 +196,7 @@ fn a_released_founding_gains_a_checksum_and_a_second_copy() {
 #[test]
 #[ignore = "slow"]
 fn a_permit_allows_a_new_store() {
-    for fixture in FIXTURES.map(Fixture::new) {
+    for fixture in releases_since(WITHOUT_CHECKSUMS).map(Fixture::new) {
         let mut server = fixture.spawn(&["--data=permitted", "--require-init"]);
         server.read_url();
         assert_eq!(server.settle().len(), 3);
@@ -216,7 +206,7 @@ fn a_permit_allows_a_new_store() {
 #[test]
 #[ignore = "slow"]
 fn a_directory_that_listens_elsewhere_counts_as_a_copy() {
-    for fixture in FIXTURES.map(Fixture::new) {
+    for fixture in releases_since(WITHOUT_CHECKSUMS).map(Fixture::new) {
         let args = [
             "--data=a2",
             SECRET,
@@ -231,7 +221,7 @@ fn a_directory_that_listens_elsewhere_counts_as_a_copy() {
 #[test]
 #[ignore = "slow"]
 fn a_copy_still_withholds_its_peers() {
-    for fixture in FIXTURES.map(Fixture::new) {
+    for fixture in releases_since(WITHOUT_CHECKSUMS).map(Fixture::new) {
         await_log(&fixture.spawn_peer("copy", 3, &[]), MAY_BE_A_COPY);
     }
 }

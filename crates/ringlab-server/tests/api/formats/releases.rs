@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use ringlab_server::Peering;
-use ringlab_testkit::{fixture, free_port, move_recorded_peers};
+use ringlab_testkit::{RELEASES, fixture, free_port, move_recorded_peers, releases_since};
 use serde_json::{Value, json};
 
 use crate::harness::{TestServer, read_files, replace_files};
@@ -16,16 +16,10 @@ use crate::harness::{TestServer, read_files, replace_files};
 /// Each key's sorted siblings, as content types and bytes.
 type Contents = BTreeMap<String, Vec<(String, Vec<u8>)>>;
 
-const RELEASES: [&str; 11] = [
-    "b63fe00", "83ff498e", "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0",
-    "0.9.0", "1.0.0",
-];
-/// The releases whose fixtures also have what protocol level 2 added: a value with an expiry time,
+/// The first release whose fixtures also have what protocol level 2 added: a value with an expiry time,
 /// saved ETags, and the setting `sibling-bytes-max`.
-const LEVEL_2_RELEASES: [&str; 10] = [
-    "83ff498e", "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0",
-];
-/// When the key `note` expires in the fixtures of [`LEVEL_2_RELEASES`], in Unix milliseconds.
+const LEVEL_2: &str = "83ff498e";
+/// When the key `note` expires in the fixtures since [`LEVEL_2`], in Unix milliseconds.
 const IN_2200: u64 = 7_258_118_400_000;
 
 fn text(values: &[&str]) -> Vec<(String, Vec<u8>)> {
@@ -110,13 +104,15 @@ fn assert_has_changed_settings(server: &TestServer) {
 }
 
 fn assert_has_deadline(server: &TestServer, release: &str) {
-    let deadline = LEVEL_2_RELEASES.contains(&release).then_some(IN_2200);
+    let deadline = releases_since(LEVEL_2)
+        .any(|name| name == release)
+        .then_some(IN_2200);
     assert_eq!(server.get("note").expires_at(), deadline);
 }
 
 fn assert_keeps_level_2_data(server: &TestServer, release: &str, etag_file: &str) {
     assert_has_deadline(server, release);
-    if LEVEL_2_RELEASES.contains(&release) {
+    if releases_since(LEVEL_2).any(|name| name == release) {
         assert_eq!(setting(server, "sibling-bytes-max"), "3 MiB");
         let etag = fs::read_to_string(fixture(release, etag_file)).unwrap();
         assert_eq!(server.get("note").header("etag"), Some(etag.trim()));
@@ -247,7 +243,7 @@ mod real_services {
     #[test]
     #[ignore = "needs other servers"]
     fn accepts_the_etags_of_stamped_values() {
-        for release in LEVEL_2_RELEASES {
+        for release in releases_since(LEVEL_2) {
             let (_node, server) = gateway_with_fixture(fixture(release, "valkey.txt"));
             let etags = fs::read_to_string(fixture(release, "valkey-etags.txt")).unwrap();
             assert_eq!(etags.lines().count(), 2);

@@ -4,19 +4,16 @@
 use std::fs;
 use std::time::UNIX_EPOCH;
 
+use ringlab_testkit::releases_since;
 use serde_json::json;
 
 use super::{fixture, processes, restored, siblings};
 use crate::harness::{TestServer, read_files};
 
-const RELEASES: [&str; 9] = [
-    "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0",
-];
-/// The releases whose fixtures also have what 0.3.0 added: an index of each SSTable's keys
+const LEVEL_3: &str = "f2e16b7a";
+/// The first release whose fixtures also have an index of each SSTable's keys
 /// (`*.keys`), saved totals of keys and bytes (`counts`), and values whose expiry time `touch` has changed.
-const SINCE_0_3_0: [&str; 8] = [
-    "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0",
-];
+const WITH_KEY_FILES: &str = "0.3.0";
 const TOUCHED: [(&str, &str); 2] = [
     ("typed", "text/plain"),
     ("untyped", "application/octet-stream"),
@@ -53,7 +50,7 @@ fn assert_counter_continues(server: &TestServer) {
 /// `every_process_opens_whole` reads these logs.
 #[test]
 fn the_killed_processes_left_preallocated_logs() {
-    for release in RELEASES {
+    for release in releases_since(LEVEL_3) {
         let mut files = read_files(&fixture(release, "processes"));
         files.retain(|path, _| path.extension() == Some("wal".as_ref()));
         assert!(
@@ -65,7 +62,7 @@ fn the_killed_processes_left_preallocated_logs() {
 
 #[test]
 fn continues_ordered_listings() {
-    for release in RELEASES {
+    for release in releases_since(LEVEL_3) {
         let server = started(release, "embedded/data");
         assert_continues(&server, &read(release, "embedded/cursor.txt"), 40);
 
@@ -78,7 +75,7 @@ fn continues_ordered_listings() {
 
 #[test]
 fn keeps_the_report_of_a_possible_loss() {
-    for release in RELEASES {
+    for release in releases_since(LEVEL_3) {
         let server = started(release, "loss");
         // A file that cannot be decoded also causes a warning, but one without a time.
         let warnings = server.status()["warnings"].to_string();
@@ -92,14 +89,14 @@ fn keeps_the_report_of_a_possible_loss() {
 
 #[test]
 fn continues_a_counter() {
-    for release in RELEASES {
+    for release in releases_since(LEVEL_3) {
         assert_counter_continues(&started(release, "updates/data"));
     }
 }
 
 #[test]
 fn lists_and_counts_a_store_that_has_key_files_and_counts() {
-    for release in SINCE_0_3_0 {
+    for release in releases_since(WITH_KEY_FILES) {
         let files = read_files(&fixture(release, "updates/data"));
         for suffix in [".keys", "counts"] {
             assert!(
@@ -120,7 +117,7 @@ fn lists_and_counts_a_store_that_has_key_files_and_counts() {
 
 #[test]
 fn reads_touched_values() {
-    for release in SINCE_0_3_0 {
+    for release in releases_since(WITH_KEY_FILES) {
         let server = started(release, "updates/data");
         let deadlines = read(release, "updates/deadlines.txt");
         for (key, content_type) in TOUCHED {
@@ -147,7 +144,7 @@ mod real_services {
     #[test]
     #[ignore = "needs other servers"]
     fn continues_a_stamped_and_a_plain_counter() {
-        for release in RELEASES {
+        for release in releases_since(LEVEL_3) {
             let (_node, server) = gateway_with_fixture(fixture(release, "updates/valkey.txt"));
             assert_counter_continues(&server);
         }
@@ -156,7 +153,7 @@ mod real_services {
     #[test]
     #[ignore = "needs other servers"]
     fn reads_touched_values_and_continues_an_ordered_listing() {
-        for release in SINCE_0_3_0 {
+        for release in releases_since(WITH_KEY_FILES) {
             let (_node, server) = gateway_with_fixture(fixture(release, "updates/valkey.txt"));
             for (key, content_type) in TOUCHED {
                 assert_eq!(
