@@ -7,7 +7,7 @@ use anyhow::Result;
 use crate::comparison::rates;
 use crate::load::{self, System, Workload};
 use crate::options::Options;
-use crate::report::{Goal, Report};
+use crate::report::{NO_SLOWER, Report};
 use crate::servers::{self, Persistence, system};
 
 pub(crate) async fn run(baseline: &Path, options: &Options, report: &mut Report) -> Result<()> {
@@ -18,15 +18,7 @@ pub(crate) async fn run(baseline: &Path, options: &Options, report: &mut Report)
         let ours = servers::ringlab(&options.binary, nodes, our_data.path()).await?;
         let old = servers::ringlab(baseline, nodes, old_data.path()).await?;
         let title = format!("Nodes: {nodes}, {keys} keys");
-        compare(
-            &title,
-            [ours.alone(), old.alone()],
-            keys,
-            0.97,
-            options,
-            report,
-        )
-        .await?;
+        compare(&title, [ours.alone(), old.alone()], keys, options, report).await?;
     }
     let directory = tempfile::tempdir_in(&options.directory)?;
     let valkey = servers::valkey(Persistence::Off, directory.path()).await?;
@@ -38,7 +30,6 @@ pub(crate) async fn run(baseline: &Path, options: &Options, report: &mut Report)
         &format!("Gateway, {keys} keys"),
         gateways,
         keys,
-        0.95,
         options,
         report,
     )
@@ -49,7 +40,6 @@ async fn compare(
     title: &str,
     [ours, old]: [System; 2],
     keys: u64,
-    ratio_min: f64,
     options: &Options,
     report: &mut Report,
 ) -> Result<()> {
@@ -64,7 +54,7 @@ async fn compare(
             "{title}, {}: rate relative to the baseline",
             workload.name()
         );
-        report.target(name, Goal::AtLeast(ratio_min), ours / old);
+        report.target(name, NO_SLOWER, ours / old);
     }
     Ok(())
 }

@@ -12,7 +12,7 @@ use serde_json::json;
 use crate::comparison::rates;
 use crate::load::{self, BATCH_KEYS, CONNECTIONS, Measurement, Workload};
 use crate::options::Options;
-use crate::report::{Goal, Report};
+use crate::report::{Goal, NO_SLOWER, Report};
 use crate::servers;
 
 const NODES: u32 = 3;
@@ -51,7 +51,7 @@ pub(crate) async fn batches(options: &Options, report: &mut Report) -> Result<()
         let systems = [("this build", &system), ("baseline", &old.alone())];
         let [ours, old] = rates(systems, Workload::Batch, keys, options, report).await?;
         let name = format!("batches, connections: {CONNECTIONS}: rate relative to the baseline");
-        report.target(name, Goal::AtLeast(0.97), ours / old);
+        report.target(name, NO_SLOWER, ours / old);
     }
     Ok(())
 }
@@ -89,7 +89,7 @@ pub(crate) async fn import(options: &Options, report: &mut Report) -> Result<()>
     }
     if let [ours, baseline] = seconds[..] {
         let name = "import: keys/s relative to the baseline";
-        report.target(name.into(), Goal::AtLeast(0.97), baseline / ours);
+        report.target(name.into(), NO_SLOWER, baseline / ours);
     }
     Ok(())
 }

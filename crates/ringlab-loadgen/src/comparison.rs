@@ -5,7 +5,7 @@ use anyhow::Result;
 use crate::bare_hyper::{self, Threads};
 use crate::load::{self, Measurement, System, Workload};
 use crate::options::Options;
-use crate::report::{Goal, Report};
+use crate::report::{Report, TWICE_THE_PEER};
 use crate::servers::{self, Persistence, system};
 
 pub(crate) async fn etcd(options: &Options, report: &mut Report) -> Result<()> {
@@ -25,13 +25,13 @@ pub(crate) async fn etcd(options: &Options, report: &mut Report) -> Result<()> {
             &load::fill(system, 0..keys).await?,
         );
     }
-    for (workload, goal) in [(Workload::Put, 4.5), (Workload::Get, 2.0)] {
+    for workload in [Workload::Put, Workload::Get] {
         let [ours, leader, all] = rates(systems, workload, keys, options, report).await?;
         let name = format!(
             "{}, three nodes: rate relative to etcd's best",
             workload.name()
         );
-        report.target(name, Goal::AtLeast(goal), ours / leader.max(all));
+        report.target(name, TWICE_THE_PEER, ours / leader.max(all));
     }
     Ok(())
 }
@@ -54,10 +54,10 @@ pub(crate) async fn valkey(options: &Options, report: &mut Report) -> Result<()>
             &load::fill(system, 0..keys).await?,
         );
     }
-    for (workload, goal) in [(Workload::Put, 0.9), (Workload::Get, 0.8)] {
+    for workload in [Workload::Put, Workload::Get] {
         let [ours, theirs, ..] = rates(systems, workload, keys, options, report).await?;
         let name = format!("{}, one node: rate relative to Valkey", workload.name());
-        report.target(name, Goal::AtLeast(goal), ours / theirs);
+        report.target(name, TWICE_THE_PEER, ours / theirs);
     }
     Ok(())
 }

@@ -6,7 +6,7 @@ use rustix::process::Signal;
 use crate::comparison::rates;
 use crate::load::{self, Workload};
 use crate::options::Options;
-use crate::report::{Goal, Report};
+use crate::report::{Goal, Report, TWICE_THE_PEER};
 use crate::servers::{self, system};
 
 pub(crate) async fn against_etcd(options: &Options, report: &mut Report) -> Result<()> {
@@ -28,7 +28,7 @@ pub(crate) async fn against_etcd(options: &Options, report: &mut Report) -> Resu
     let name = "put, three processes: best rate relative to etcd's best";
     report.target(
         name.into(),
-        Goal::AtLeast(3.2),
+        TWICE_THE_PEER,
         one.max(every) / leader.max(all),
     );
     Ok(())

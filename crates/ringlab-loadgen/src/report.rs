@@ -8,6 +8,11 @@ use serde_json::{Value, json};
 
 use crate::load::Measurement;
 
+/// For a rate relative to another system's.
+pub(crate) const TWICE_THE_PEER: Goal = Goal::AtLeast(2.0);
+/// For a rate relative to the last release's.
+pub(crate) const NO_SLOWER: Goal = Goal::AtLeast(0.97);
+
 pub(crate) enum Goal {
     AtLeast(f64),
     AtMost(f64),

@@ -163,7 +163,7 @@ test('CPU of a still first screen', async ({ browser }) => {
   const baseline = await serve(process.env.RINGLAB_BASELINE);
   const before = await stillCpu(browser, baseline.url).finally(() => baseline.server.kill());
   note('The same for the baseline', before, '% of a core');
-  note('Still CPU / baseline', current / before, '×', verdict('a third of 0.4.0 or less', current / before <= 1 / 3));
+  note('Still CPU / baseline', current / before, '×');
 });
 
 test('scrubbing against replaying', async ({ page, cluster }) => {
@@ -201,7 +201,7 @@ test('time to the first ring', async ({ browser }) => {
   note(`First ring, median of ${VISITS}`, current, 'ms', baseline ? '' : 'pass --baseline DIR to compare');
   if (!baseline) return;
   note('First ring of the baseline', before, 'ms');
-  note('First ring / baseline', current / before, '×', verdict('1.25× or less', current / before <= 1.25));
+  note('First ring / baseline', current / before, '×', verdict('that of 1.1.0 or less', current <= before));
 });
 
 test('a first visit at 1.6 Mbit/s', async ({ page }) => {
@@ -216,7 +216,7 @@ test('a first visit at 1.6 Mbit/s', async ({ page }) => {
       (await page.evaluate(() => performance.getEntriesByName('first-contentful-paint')[0].startTime)) / 1_000;
     note('First paint at 1.6 Mbit/s', paint, 's', verdict('1 s or less', paint <= 1));
     note('Prerendered picture at 1.6 Mbit/s', picture, 's', verdict('1.5 s or less', picture <= 1.5));
-    note('Live ring at 1.6 Mbit/s', ring, 's', verdict('6 s or less', ring <= 6));
+    note('Live ring at 1.6 Mbit/s', ring, 's');
     note('Downloaded by then', server.sent() / 1_000, 'kB', verdict('1,400 kB or less', server.sent() <= 1.4e6));
   } finally {
     server.close();

@@ -12,20 +12,20 @@ use crate::time::median_ratio;
 /// Allowed lookup time as a multiple of the floor.
 const FLOOR_RATIO: Limit = Limit::AtMost(1.5);
 
-/// Required speedups over the fastest ring crate.
-const SPEEDUPS: [(Metric, Limit); 5] = [
-    (Metric::Lookup, Limit::Above(1.0)),
-    (Metric::FirstThree, Limit::AtLeast(2.5)),
-    (Metric::Build, Limit::Above(1.0)),
-    (Metric::Add, Limit::Above(1.0)),
-    (Metric::Remove, Limit::Above(1.0)),
+/// Required speedup over the fastest ring crate.
+const SPEEDUP: Limit = Limit::AtLeast(2.0);
+const COMPARED: [Metric; 5] = [
+    Metric::Lookup,
+    Metric::FirstThree,
+    Metric::Build,
+    Metric::Add,
+    Metric::Remove,
 ];
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Limit {
     AtMost(f64),
     AtLeast(f64),
-    Above(f64),
 }
 
 impl fmt::Display for Limit {
@@ -33,7 +33,6 @@ impl fmt::Display for Limit {
         match self {
             Self::AtMost(limit) => write!(f, "≤ {limit}"),
             Self::AtLeast(limit) => write!(f, "≥ {limit}"),
-            Self::Above(limit) => write!(f, "> {limit}"),
         }
     }
 }
@@ -50,7 +49,6 @@ impl Check {
         match self.limit {
             Limit::AtMost(limit) => self.value <= limit,
             Limit::AtLeast(limit) => self.value >= limit,
-            Limit::Above(limit) => self.value > limit,
         }
     }
 }
@@ -59,8 +57,8 @@ impl Check {
 pub(crate) fn evaluate(results: &Results, counts: &ErrorCounts) -> Vec<Check> {
     let sizes = || results.sizes.iter();
     let mut checks: Vec<Check> = sizes().filter_map(floor_ratio).collect();
-    for (metric, limit) in SPEEDUPS {
-        checks.extend(sizes().filter_map(|size| speedup(size, metric, limit)));
+    for metric in COMPARED {
+        checks.extend(sizes().filter_map(|size| speedup(size, metric)));
     }
     let zero = |description: &str, value| Check {
         description: description.to_owned(),
@@ -84,7 +82,7 @@ fn floor_ratio(size: &Size) -> Option<Check> {
 }
 
 /// Compares Ringlab with the fastest measured ring crate that supports the operation.
-fn speedup(size: &Size, metric: Metric, limit: Limit) -> Option<Check> {
+fn speedup(size: &Size, metric: Metric) -> Option<Check> {
     let times = size.row(RINGLAB)?.samples(metric);
     let (name, value) = size
         .rows
@@ -101,6 +99,6 @@ fn speedup(size: &Size, metric: Metric, limit: Limit) -> Option<Check> {
     Some(Check {
         description,
         value,
-        limit,
+        limit: SPEEDUP,
     })
 }

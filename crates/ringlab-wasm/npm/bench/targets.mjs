@@ -13,7 +13,7 @@ function lookupTarget({ count, rows }) {
   const time = (name) => rows.find((row) => row.name === name)?.time ?? NaN;
   const fastest = PACKAGES.reduce((best, name) => (time(name) < time(best) ? name : best));
   const figure = time(fastest) / time('ringlab');
-  return { what: `lookup, ${count} nodes: speedup over ${fastest}`, figure, limit: '> 1', met: figure > 1 };
+  return { what: `lookup, ${count} nodes: speedup over ${fastest}`, figure, limit: '≥ 2', met: figure >= 2 };
 }
 
 /**
