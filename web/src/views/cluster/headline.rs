@@ -76,7 +76,7 @@ fn sentences(
         .as_ref()
         .is_some_and(|test| test.failure.is_some());
     let second = match change {
-        _ if tone != Tone::Good => health::impact(&frame.health),
+        _ if tone != Tone::Good => health::impact(&frame.health, &frame.impairments),
         Some(change) => change::cost(change, &frame.merged, has_copies(state)),
         None if has_failed_test => "The application's test failed: see the Test tab.".to_owned(),
         None if has_large_cards(state) && (table.total.keys > 0 || screen.is_guided()) => {

@@ -134,31 +134,33 @@ fn impairment(name: Names<'_>, impairments: &Impairments) -> Option<String> {
 }
 
 /// States the most serious effect of the faults on clients.
-pub(crate) fn impact(health: &ClusterHealth) -> String {
+pub(crate) fn impact(health: &ClusterHealth, impairments: &Impairments) -> String {
     if has_loss(health) {
-        loss(health)
-    } else {
-        availability(health)
+        return loss(health);
     }
+    // The quorums are counted from the nodes' states, which a one-way cut leaves as they are.
+    let has_quorums = has_faults(health) && health.keys > 0 && impairments.cuts.is_empty();
+    let reassurance = || has_quorums.then(|| HAS_QUORUMS.to_owned());
+    unavailability(health)
+        .or_else(reassurance)
+        .unwrap_or_default()
 }
 
-fn availability(health: &ClusterHealth) -> String {
-    if below_quorum(health) > 0 {
+fn unavailability(health: &ClusterHealth) -> Option<String> {
+    Some(if below_quorum(health) > 0 {
         let quorum = match health.below_read_quorum.cmp(&health.below_write_quorum) {
             std::cmp::Ordering::Greater => "read quorum",
             std::cmp::Ordering::Less => "write quorum",
             std::cmp::Ordering::Equal => "quorum",
         };
         if health.without_replica == below_quorum(health) {
-            return without_replica(health);
+            return Some(without_replica(health));
         }
         let keys = below_quorum(health);
         // Other nodes may stand in for the missing replicas.
         if health.is_sloppy {
-            return format!(
-                "{} too few replicas for a {quorum}.",
-                keys_with(keys, HAVE, health)
-            );
+            let keys = keys_with(keys, HAVE, health);
+            return Some(format!("{keys} too few replicas for a {quorum}."));
         }
         let state = if health.below_read_quorum == keys {
             "unreadable"
@@ -179,18 +181,16 @@ fn availability(health: &ClusterHealth) -> String {
             "{} of recent reads were stale or missing.",
             percent_of(health.recent_wrong_reads, health.recent_reads)
         )
-    } else if has_faults(health) && health.keys > 0 {
-        HAS_QUORUMS.to_owned()
     } else {
-        String::new()
-    }
+        return None;
+    })
 }
 
 /// Lists the other effects of the faults.
 pub(crate) fn details(health: &ClusterHealth) -> Vec<String> {
     let mut details = Vec::new();
     if has_loss(health) && below_quorum(health) > 0 {
-        details.push(availability(health));
+        details.extend(unavailability(health));
     }
     if health.without_replica > 0 && health.without_replica != below_quorum(health) {
         let keys = keys_with(health.without_replica, HAVE, health);

@@ -170,6 +170,19 @@ fn a_node_that_is_down_comes_before_network_trouble() {
 }
 
 #[test]
+fn no_quorum_is_promised_while_a_link_is_cut() {
+    let (mut cluster, mut network) = (ClusterHealth::default(), Impairments::default());
+    (cluster.nodes, cluster.keys) = (3, 10);
+    cluster.down = vec![(NodeId(3), Condition::Crashed)];
+    assert_eq!(
+        health::impact(&cluster, &network),
+        "Every key still has a quorum."
+    );
+    network.cuts = vec![(NodeId(9), NodeId(5))];
+    assert_eq!(health::impact(&cluster, &network), "");
+}
+
+#[test]
 fn several_faulty_nodes_are_counted_by_condition() {
     use Condition::{Apart, Crashed, Paused, Wiped};
     for (conditions, sentence) in [
@@ -198,7 +211,7 @@ fn impact_names_the_quorum_that_is_lost() {
     let mut cluster = ClusterHealth::default();
     (cluster.keys, cluster.below_write_quorum) = (10, 1);
     assert_eq!(
-        plain(&health::impact(&cluster)),
+        plain(&health::impact(&cluster, &Impairments::default())),
         "1 key (10.0%) is unwritable, with too few replicas for a write quorum."
     );
 }
