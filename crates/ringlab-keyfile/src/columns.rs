@@ -32,8 +32,8 @@ pub(crate) struct Mapping {
     pub(super) unit: u64,
     /// Whether the file pads its fields.
     pub(super) trims_keys: bool,
-    /// Whether the options say where the keys are, which confirms keys that look like floats.
-    pub(super) is_key_chosen: bool,
+    /// Whether the options confirm keys that look like floats.
+    pub(super) keeps_floats: bool,
 }
 
 impl Mapping {
@@ -56,7 +56,7 @@ pub(super) fn map(
     options: &Options,
     report: &mut Report,
 ) -> Result<Mapping, ReadError> {
-    let is_key_chosen = options.key_column.is_some() || options.format == Some(Syntax::Lines);
+    let keeps_floats = options.keep_floats || options.format == Some(Syntax::Lines);
     if options
         .decimal
         .is_some_and(|mark| mark != '.' && mark != ',')
@@ -136,11 +136,11 @@ pub(super) fn map(
             .unwrap_or(1),
         trims_keys: syntax.delimiter().is_some()
             && 2 * sample.rows.iter().filter(|row| is_padded(row)).count() > sample.rows.len(),
-        is_key_chosen,
+        keeps_floats,
     };
     columns.describe(&mapping, options, report);
-    if !is_key_chosen {
-        floats::check_sample(columns.values(key), key)?;
+    if !keeps_floats {
+        floats::check_sample(columns.values(key))?;
     }
     let counts = requests
         .into_iter()

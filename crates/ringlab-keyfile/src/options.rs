@@ -38,6 +38,9 @@ pub struct Options {
     pub trim_keys: Option<bool>,
     /// Reads a row such as `Total` as a key.
     pub keep_totals: bool,
+    /// Takes keys such as `1.23E+11` or `1001.0` as they are. Otherwise they are an error, unless the
+    /// format is given as [`Syntax::Lines`].
+    pub keep_floats: bool,
     /// What the topology hashes, which picks the default column of a log, and tells whether the
     /// keys are those of Kafka records, Graphite metrics or composite ones.
     pub hashed: Option<Hashed>,

@@ -99,9 +99,9 @@ impl Rows {
                 );
                 return Err(needs("trimKeys", message));
             }
-            Ok(row) if !self.mapping.is_key_chosen => {
+            Ok(row) if !self.mapping.keeps_floats => {
                 // In a sorted file, the ids that are long enough to be rounded follow the sample.
-                floats::check_not_rounded(&row.key, self.mapping.key)?;
+                floats::check_not_rounded(&row.key)?;
                 self.deliver(&row, report, sink)
             }
             row => row.and_then(|row| self.deliver(&row, report, sink)),

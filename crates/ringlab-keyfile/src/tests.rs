@@ -236,8 +236,6 @@ fn the_option_that_an_ambiguous_file_names_settles_it() {
         (b"1,a\n2,b\n3,c", "requestsColumn", "none", "a=1 b=1"),
         (b"key,hits\na,1.200\nb,3.750", "decimal", ".", "a=1 b=4"),
         (b"order 12\norder 13", "format", "lines", "order 12=1"),
-        (b"key,hits\n1.2E+11,5", "keyColumn", "1", "1.2E+11=5"),
-        (b"1.2E+11\n77", "keyColumn", "1", "1.2E+11=1 77=1"),
         (b"a,eu\nb,us", "format", "lines", "a,eu=1 b,us=1"),
         (b"New York\nRome\nSan Jose", "format", "lines", "New York=1"),
         (b"a|5\nb|6", "format", "pipes", "a=5"),
@@ -306,9 +304,14 @@ fn ids_that_were_saved_as_floats_are_not_taken_for_keys() {
         "id;hits\n1001,00;5\n1002,00;4\n",
         &late,
     ] {
-        assert_eq!(outcome(file.as_bytes(), "{}"), "needs keyColumn");
-        let (_, report) = read(file.as_bytes(), r#"{"keyColumn":"1"}"#).unwrap();
+        for options in ["{}", r#"{"keyColumn":"1"}"#] {
+            assert_eq!(outcome(file.as_bytes(), options), "needs keepFloats");
+        }
+        let (_, report) = read(file.as_bytes(), r#"{"keepFloats":true}"#).unwrap();
         assert_eq!(report.bad_rows, 0);
+    }
+    for options in [r#"{"keepFloats":true}"#, r#"{"format":"lines"}"#] {
+        assert_eq!(outcome(b"1.2E+11\n77", options), "1.2E+11=1 77=1");
     }
     assert_all_read_as("1.0=5 1.1=4", &["key,hits\n1.0,5\n1.1,4\n"]);
     assert_all_read_as("10.0.0.0=1 pipe+11=1", &["10.0.0.0\npipe+11\n"]);

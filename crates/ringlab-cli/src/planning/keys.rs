@@ -68,6 +68,9 @@ pub(super) struct KeyArgs {
     /// Read a row such as "Total" as a key
     #[arg(long)]
     keep_totals: bool,
+    /// Take keys such as 1.23E+11 or 1001.0 as they are
+    #[arg(long)]
+    keep_floats: bool,
     /// Exit with 0 even if rows that cannot be read are left out
     #[arg(long)]
     allow_bad_rows: bool,
@@ -102,6 +105,7 @@ impl KeyArgs {
             ("--decimal", self.decimal.is_some()),
             ("--trim-keys", self.trim_keys.is_some()),
             ("--keep-totals", self.keep_totals),
+            ("--keep-floats", self.keep_floats),
             ("--allow-bad-rows", self.allow_bad_rows),
         ];
         let given = flags.into_iter().filter(|&(_, is_given)| is_given);
@@ -127,6 +131,7 @@ impl KeyArgs {
         options.decimal = self.decimal;
         options.trim_keys = self.trim_keys;
         options.keep_totals = self.keep_totals;
+        options.keep_floats = self.keep_floats;
         options
     }
 }

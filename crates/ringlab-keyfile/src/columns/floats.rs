@@ -5,17 +5,14 @@ use crate::options::needs;
 use crate::report::excerpt;
 
 /// Checks the first keys of a file. One key such as `1.0` may be a version, so all must look like it.
-pub(super) fn check_sample<'a>(
-    keys: impl Iterator<Item = &'a str>,
-    column: usize,
-) -> Result<(), ReadError> {
+pub(super) fn check_sample<'a>(keys: impl Iterator<Item = &'a str>) -> Result<(), ReadError> {
     let keys: Vec<_> = keys.map(str::as_bytes).collect();
     for key in &keys {
-        check_not_rounded(key, column)?;
+        check_not_rounded(key)?;
     }
     match keys.first() {
         Some(key) if keys.iter().all(|key| has_zero_fraction(key)) => {
-            Err(refusal("added decimals to", key, column))
+            Err(refusal("added decimals to", key))
         }
         _ => Ok(()),
     }
@@ -23,7 +20,7 @@ pub(super) fn check_sample<'a>(
 
 /// Refuses a key such as `1.23E+11`, which has lost its last digits.
 #[inline]
-pub(crate) fn check_not_rounded(key: &[u8], column: usize) -> Result<(), ReadError> {
+pub(crate) fn check_not_rounded(key: &[u8]) -> Result<(), ReadError> {
     match key {
         [mantissa @ .., b'E' | b'e', b'+', b'0'..=b'9', b'0'..=b'9']
             if matches!(
@@ -31,7 +28,7 @@ pub(crate) fn check_not_rounded(key: &[u8], column: usize) -> Result<(), ReadErr
                 Some([] | [b'.' | b',', b'0'..=b'9', ..])
             ) =>
         {
-            Err(refusal("rounded", key, column))
+            Err(refusal("rounded", key))
         }
         _ => Ok(()),
     }
@@ -49,12 +46,11 @@ fn after_digits(text: &[u8]) -> Option<&[u8]> {
 }
 
 #[cold]
-fn refusal(damage: &str, key: &[u8], column: usize) -> ReadError {
+fn refusal(damage: &str, key: &[u8]) -> ReadError {
     let message = format!(
         "a spreadsheet seems to have {damage} keys such as {:?}, so export that column as text, or \
-         choose column {} to take them as they are",
-        excerpt(key),
-        column + 1
+         confirm that these are the real keys",
+        excerpt(key)
     );
-    needs("keyColumn", message)
+    needs("keepFloats", message)
 }

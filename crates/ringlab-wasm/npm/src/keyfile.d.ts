@@ -28,6 +28,8 @@ export interface KeyFileOptions {
   readonly trimKeys?: boolean;
   /** Reads a row such as `Total` as a key. */
   readonly keepTotals?: boolean;
+  /** Takes keys such as `1.23E+11` or `1001.0` as they are, instead of refusing them. */
+  readonly keepFloats?: boolean;
 }
 
 /** How a key file was read. */

@@ -21,6 +21,7 @@ export const FILE_OPTIONS = [
   'decimal',
   'trimKeys',
   'keepTotals',
+  'keepFloats',
 ];
 
 /**

@@ -154,6 +154,7 @@ impl Form<'_> {
                 { self.detected("Decimal mark", |options| &mut options.decimal, None, [('.', "Point: 1,234.5"), (',', "Comma: 1.234,5")]) }
                 { self.detected("Trim keys", |options| &mut options.trim_keys, None, [(true, "Yes"), (false, "No")]) }
                 { self.select("Keep totals", |options| &mut options.keep_totals, [(false, "No"), (true, "Yes, as keys")]) }
+                { self.select("Keep floats", |options| &mut options.keep_floats, [(false, "No"), (true, "Yes, as keys")]) }
                 <Field id={format!("{id}-encoding")} class="inline" label="Encoding" on_commit={on_encoding}
                     value={self.options.encoding.as_ref().unwrap_or(&self.report.encoding).clone()} />
                 <Field id={format!("{id}-skip")} class="inline" label="Skip lines" is_number=true on_commit={on_skip}

@@ -65,6 +65,12 @@ pub(super) fn remedies(
             offer("Remove the spaces", &|it| it.trim_keys = Some(true)),
             offer("Keep them in the keys", &|it| it.trim_keys = Some(false)),
         ],
+        ReadError::Option {
+            option: "keepFloats",
+            ..
+        } => vec![offer("These are the real keys", &|it| {
+            it.keep_floats = true
+        })],
         ReadError::Import(ImportError::NotText { .. }) => vec![
             encoding("Read as UTF-16LE", "utf-16le"),
             encoding("Read as UTF-16BE", "utf-16be"),
@@ -100,6 +106,7 @@ mod tests {
         assert_eq!(readings("cart|7\nfeed|2"), [(2, 2), (2, 9)]);
         assert_eq!(readings("cart\nfeed,7\nuser"), [(3, 3), (3, 9)]);
         assert_eq!(readings("cart\ncart \nfeed"), [(2, 3), (3, 3)]);
+        assert_eq!(readings("id,hits\n1001.0,5"), [(1, 5)]);
         assert_eq!(readings("key,hits\na,1.200"), [(1, 1), (1, 1_200)]);
     }
 }
