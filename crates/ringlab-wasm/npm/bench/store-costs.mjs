@@ -90,12 +90,11 @@ function compare(name, tasks) {
 export function costs(Store, Baseline) {
   const classes = Baseline ? [Store, Baseline] : [Store];
   const stores = classes.map((it) => filled(it, 100_000));
-  const backup = stores[0].export();
   console.log('\n| Work | ms | The other case, ms | Ratio |\n|---|--:|--:|--:|');
   return [
     compare(
       'Importing 100,000 keys, against the baseline',
-      classes.map((it) => importing(it, backup)),
+      classes.map((it, index) => importing(it, stores[index].export())),
     ),
     ...Object.entries(CHANGES).map(([name, change]) =>
       compare(
