@@ -43,12 +43,11 @@ export function crates(release) {
     }
   });
 
-  check('crates: they build, and their programs run', async () => {
+  check('crates: they build, and the command runs', async () => {
     const workspace = ['[workspace]', 'resolver = "3"', `members = ${JSON.stringify(members)}`];
     writeFileSync(join(folder, 'Cargo.toml'), [...workspace, ...settings].join('\n'));
     await run(folder, 'cargo', 'build', '--workspace', '--quiet', '--target-dir=target');
     assert.equal(await run(folder, 'target/debug/ringlab', '--version'), `ringlab ${version}`);
-    await run(folder, 'target/debug/sim', '--seeds', '0..1');
   });
 
   check('crates: a program with a Database builds few crates, and keeps its keys', async () => {

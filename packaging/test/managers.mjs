@@ -55,8 +55,10 @@ const OTHERS = [
     restore: 'pnpm install --frozen-lockfile',
     command: 'pnpm exec ringlab',
     node: 'node',
-    script: 'pnpm/bin/pnpm.cjs',
-    settings: (url) => ({ npm_config_registry: url }),
+    binary: `@pnpm/exe.${process.platform}-${process.arch}/pnpm`,
+    // pnpm is a native program, so it does not see the platform that Node is made to report.
+    macOptions: ['--os=darwin', '--cpu=arm64'],
+    settings: (url) => ({ pnpm_config_registry: url }),
   },
 ];
 const COMMITTED = /^(package\.json|package-lock\.json|yarn\.lock|pnpm-lock\.yaml|ring\.mjs|.*\.tgz)$/;
@@ -72,8 +74,9 @@ class Project extends User {
       { HOME: temporaryFolder(), TMPDIR: temporaryFolder(), npm_config_offline: 'false' },
       manager.settings(registry),
     );
-    if (manager.script)
-      this.addProgram(manager.add.split(' ')[0], `exec node '${here(`node_modules/${manager.script}`)}' "$@"`);
+    const [program] = manager.add.split(' ');
+    if (manager.script) this.addProgram(program, `exec node '${here(`node_modules/${manager.script}`)}' "$@"`);
+    if (manager.binary) this.addProgram(program, `exec '${here(`node_modules/${manager.binary}`)}' "$@"`);
     writeFileSync(join(this.folder, 'package.json'), '{ "name": "app", "private": true }\n');
     writeFileSync(join(this.folder, 'ring.mjs'), RING);
   }
@@ -85,13 +88,13 @@ class Project extends User {
   /** Installs a copy of the project from its lock file, as a colleague would. */
   share({ toMac = false } = {}) {
     const copy = new Project(this.manager, this.registry);
-    if (toMac) copy.env.NODE_OPTIONS = `--require ${JSON.stringify(here('as-mac.cjs'))}`;
     copy.download(
       readdirSync(this.folder)
         .filter((name) => COMMITTED.test(name))
         .map((name) => join(this.folder, name)),
     );
-    copy.ok(this.manager.restore.split(' '));
+    if (toMac) copy.env.NODE_OPTIONS = `--require ${JSON.stringify(here('as-mac.cjs'))}`;
+    copy.ok([...this.manager.restore.split(' '), ...((toMac && this.manager.macOptions) || [])]);
     return copy;
   }
 
