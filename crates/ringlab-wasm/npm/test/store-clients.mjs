@@ -275,11 +275,16 @@ function longReads(filled) {
     async () => {
       const store = filled(10_000);
       const [db, backup, lists] = [store.connect(), store.export(), store.connect().watchEntries()];
+      // A task ends by the clock, so this one keeps the number of tasks independent of the machine's speed.
+      let time = performance.now();
+      const clock = mock.method(performance, 'now', () => (time += 10));
       let isRead = false;
       const [reading, listing] = [db.export().finally(() => (isRead = true)), lists.next()];
       let tasks = 0;
       for (; !isRead; tasks += 1) await nextTask().then(() => store.put(`key/0${9999 - tasks}`, 'new'));
-      assert.ok(tasks > 2 && (await reading) === backup);
+      clock.mock.restore();
+      assert.ok(tasks > 2, `${tasks} tasks`);
+      assert.ok((await reading) === backup);
       assert.deepEqual((await listing).value, store.entries());
     },
   );
