@@ -4,6 +4,8 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::{fs, thread};
 
+use ringlab_testkit::free_port;
+
 use crate::support::{Server, binary, files};
 
 const HEADER: &str = r#"{"format":"ringlab-export","version":1,"estimated_keys":1}"#;
@@ -183,7 +185,8 @@ fn a_dry_run_stores_nothing_and_needs_no_server() {
         serde_json::json!({ "keys": 1, "skipped": ["cart"], "limits_checked": true })
     );
     assert!(server.contents().is_empty());
-    server.stop();
+    // A stopped server's port could go to another test's server.
+    server.url = format!("http://127.0.0.1:{}", free_port());
     assert_eq!(
         server.json(&dry_run),
         serde_json::json!({ "keys": 2, "limits_checked": false })
