@@ -54,7 +54,7 @@ fn reads_do_not_wait_for_paused_writes() {
 #[ignore = "nightly: needs other servers"]
 fn writes_outlast_a_pause_that_is_longer_than_the_timeout_of_reads() {
     let node = Node::start(&[]);
-    write_during(&gateway(node.url()), || {
+    write_during(&gateway(node.url()), 0, || {
         node.run(("CLIENT", "PAUSE", 5000, "WRITE"));
         node.run(("SET", "returns after the pause", ""));
     });
@@ -62,19 +62,21 @@ fn writes_outlast_a_pause_that_is_longer_than_the_timeout_of_reads() {
 
 #[test]
 #[ignore = "nightly: needs other servers"]
-fn a_planned_failover_of_a_cluster_fails_no_request() {
+fn a_planned_failover_of_a_cluster_applies_each_write_once() {
     fail_over_every_shard(&Cluster::start());
 }
 
 #[test]
 #[ignore = "nightly: needs other servers"]
-fn a_planned_failover_of_the_oldest_redis_fails_no_request() {
+fn a_planned_failover_of_the_oldest_redis_applies_each_write_once() {
     fail_over_every_shard(&Cluster::start_oldest());
 }
 
 fn fail_over_every_shard(cluster: &Cluster) {
     let urls = Vec::from_iter(cluster.nodes.iter().map(create_documented_user));
-    write_during(&gateway(urls[0].clone()), || {
+    // A paused primary asks its replicas for no acknowledgement, so its demotion can interrupt the wait
+    // of a write that ran just before the pause. Each client's counter meets one demotion.
+    write_during(&gateway(urls[0].clone()), 1, || {
         for (old, new) in cluster.nodes.iter().zip(&cluster.nodes[3..]) {
             new.run(("CLUSTER", "FAILOVER"));
             await_demotion(old);
@@ -87,7 +89,7 @@ fn fail_over_every_shard(cluster: &Cluster) {
 fn a_planned_failover_behind_one_address_fails_no_request() {
     let (old, new) = primary_and_replica();
     let (relay, server) = Relay::start(&old);
-    write_during(&server, || {
+    write_during(&server, 0, || {
         old.run("FAILOVER");
         await_demotion(&old);
         relay.target.store(new.port, SeqCst);
@@ -100,15 +102,15 @@ fn await_demotion(node: &Node) {
     });
 }
 
-/// Runs `action` among writes of every kind, each of which must succeed and be applied once.
-fn write_during(server: &TestServer, action: impl FnOnce() + Send) {
+/// Runs `action` among writes of every kind, each of which must be applied once. All must succeed,
+/// except that a failover may leave `unconfirmed_max` of each client's increments unconfirmed.
+fn write_during(server: &TestServer, unconfirmed_max: usize, action: impl FnOnce() + Send) {
     let write = |client: u32, round: u32| {
         let key = format!("key-{client}");
         server.put(&key, round.to_string()).assert(204);
         assert_eq!(server.get(&key).text(), round.to_string());
         server.call(&format!("DELETE /v1/keys/{key}")).assert(204);
-        let counted = server.post("/v1/increment", &json!({"key": format!("count-{client}")}));
-        assert_eq!(counted.assert(200).json()["value"], round);
+        increment(server, &format!("count-{client}"), round)
     };
     thread::scope(|scope| {
         let action = &scope.spawn(|| {
@@ -119,9 +121,24 @@ fn write_during(server: &TestServer, action: impl FnOnce() + Send) {
             for client in 0..8 {
                 scope.spawn(move || {
                     let rounds = (1..).take_while(|_| !action.is_finished());
-                    rounds.for_each(|round| write(client, round));
+                    let unconfirmed = rounds.filter(|&round| !write(client, round)).count();
+                    assert!(unconfirmed <= unconfirmed_max, "{unconfirmed} unconfirmed");
                 });
             }
         });
     });
+}
+
+/// Increments `key`, which must then hold `expected`. Returns whether the gateway confirmed the write.
+fn increment(server: &TestServer, key: &str, expected: u32) -> bool {
+    let response = server.post("/v1/increment", &json!({ "key": key }));
+    if response.status == 200 {
+        assert_eq!(response.json()["value"], expected);
+        return true;
+    }
+    let error = &response.assert(503).json()["error"];
+    assert_eq!(error["may_be_stored"], true, "{error}");
+    assert!(error["message"].to_string().contains("failover"), "{error}");
+    assert_eq!(server.get(key).text(), expected.to_string());
+    false
 }
