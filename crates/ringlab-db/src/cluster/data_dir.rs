@@ -14,7 +14,7 @@ mod site;
 mod stopped;
 mod swap;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
@@ -178,10 +178,26 @@ impl DataDir {
         self.manifest.peers.clone()
     }
 
-    /// Returns the size of the largest cluster that this directory remembers being part of.
+    /// Returns how many processes this directory can account for: the largest cluster that it remembers
+    /// being part of, or its members together with the [removed](Self::removed) ones.
     pub(super) fn most_members(&self) -> u32 {
         let listed = || self.known_nodes().len() as u32;
-        self.manifest.most_members.unwrap_or_else(listed)
+        let with_removed = self.manifest.members.len() + self.manifest.removed.len();
+        self.manifest
+            .most_members
+            .unwrap_or_else(listed)
+            .max(with_removed as u32)
+    }
+
+    /// Returns the addresses of the members that were seen to leave.
+    pub(super) fn removed(&self) -> &BTreeSet<String> {
+        &self.manifest.removed
+    }
+
+    /// Keeps only the removed addresses that the options still list. One that returns to them later is
+    /// a new member's. [`Self::begin_run`] saves this.
+    pub(super) fn set_removed(&mut self, listed: BTreeSet<String>) {
+        self.manifest.removed = listed;
     }
 
     /// Gives `network` what earlier runs have recorded. Returns the contacts that it may dial.
@@ -203,13 +219,13 @@ impl DataDir {
         contacts
     }
 
-    /// Records what `network` has learned, and the size of the cluster in `layout`.
+    /// Records what `network` has learned, and the members in `layout`.
     pub(super) fn record_network(
         &mut self,
         network: &Network,
         layout: &Layout,
     ) -> Result<(), Error> {
-        let members = layout.last_settled().1.ring.len() as u32;
+        let ring = &layout.last_settled().1.ring;
         self.founding = network.founding();
         for id in self.nodes() {
             if let Some(founding) = self.founding.filter(|_| self.is_in_place(id))
@@ -222,8 +238,11 @@ impl DataDir {
         self.update(|manifest| {
             // In this order, an address that is confirmed meanwhile is at worst withheld again.
             manifest.withheld = network.withheld();
+            if layout.stage().version >= manifest.layout {
+                manifest.set_members(ring.nodes().map(|node| node.id).collect());
+            }
             manifest.set_peers(network.contacts());
-            manifest.most_members = manifest.most_members.max(Some(members));
+            manifest.most_members = manifest.most_members.max(Some(ring.len() as u32));
             manifest.other_founding = network.other_founding();
             manifest.founding = network.founding().map(|founding| founding.0);
         })

@@ -3,7 +3,7 @@
 //! | Its directory | The process |
 //! |---|---|
 //! | has a node | runs it, and asks a member for the addresses if the manifest was lost or has none |
-//! | knows fewer members than the options name | may be an old snapshot, so it first waits for a member, or for every listed process |
+//! | knows fewer members, present or removed, than the options name | may be an old snapshot, so it first waits for a member, or for every listed process |
 //! | has a node that is running elsewhere | is a copy, and fails |
 //! | is empty, and a member has its address | has lost its disk, so it runs that node and refills |
 //! | is empty, like that of every expected process | founds the cluster if its address sorts first |
@@ -26,6 +26,7 @@ use futures_util::stream::FuturesUnordered;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::version::ClusterId;
 use ringlab_wire::{Call, Contact, Discovery, Reply, Request, Response};
+use tokio::net::lookup_host;
 use tokio::time::sleep;
 
 use super::{DataDir, RequestGate, permit};
@@ -81,6 +82,8 @@ impl Enrolment<'_> {
         if let Some(&id) = data_dir.nodes().first() {
             let (stored, is_lost) = (data_dir.contacts(), data_dir.has_lost_contacts());
             let has_run = !stored.is_empty() || data_dir.layout_version() > 0;
+            let removed = self.listed(data_dir.removed()).await;
+            data_dir.set_removed(removed.clone());
             let known = data_dir.most_members();
             let lacks_members = known < options.cluster_size(|seed| seed == address);
             // The contacts of former members are kept for a while.
@@ -90,7 +93,7 @@ impl Enrolment<'_> {
                 let contacts = if is_lost {
                     self.fetch_contacts().await
                 } else if lacks_members || (has_run && is_alone) {
-                    match self.look_for_members(&address, known).await {
+                    match self.look_for_members(&address, known, &removed).await {
                         Some(members) if is_alone => adopt_members(id, stored, members),
                         // Its peers tell a node of later members, which a restored cluster must refuse.
                         _ => stored,
@@ -176,20 +179,48 @@ impl Enrolment<'_> {
         }
     }
 
+    /// Returns the entries of `--join` that are among `addresses`, or resolve to one of them.
+    async fn listed(&self, addresses: &BTreeSet<String>) -> BTreeSet<String> {
+        let resolve = async |address: &String| {
+            Vec::from_iter(lookup_host(address).await.into_iter().flatten())
+        };
+        let join = &self.options.join;
+        let (listed, others): (BTreeSet<_>, _) = addresses
+            .iter()
+            .cloned()
+            .partition(|address| join.contains(address));
+        if others.is_empty() {
+            return listed;
+        }
+        let others = join_all(others.iter().map(resolve)).await.concat();
+        let seeds = join.iter().zip(join_all(join.iter().map(resolve)).await);
+        let aliases = seeds.filter(|(_, resolved)| resolved.iter().any(|one| others.contains(one)));
+        aliases
+            .map(|(seed, _)| seed.clone())
+            .chain(listed)
+            .collect()
+    }
+
     /// Returns the members that a running one lists, or `None` if no member answers within
     /// [`LISTENING_TIME`].
     ///
     /// The directory may be a snapshot from before the cluster grew beyond the `known` members, and
     /// those would form quorums without the others. So if the options name a larger cluster, that
-    /// time counts only while every listed process answers.
-    async fn look_for_members(&self, address: &str, known: u32) -> Option<Vec<Contact>> {
+    /// time counts only while every listed process answers, apart from the `removed` ones.
+    async fn look_for_members(
+        &self,
+        address: &str,
+        known: u32,
+        removed: &BTreeSet<String>,
+    ) -> Option<Vec<Contact>> {
         let mut started = Instant::now();
         loop {
             let is_last_try = started.elapsed() >= LISTENING_TIME;
-            let survey = self.survey().await;
+            let mut survey = self.survey().await;
             if let Some(members) = member_lists(&survey).next() {
                 return Some(members.clone());
             }
+            survey.retain(|seed, _| !removed.contains(seed));
             if let Err(problem) = self.check_not_outgrown(address, known, &survey) {
                 self.pause(problem).await;
                 started = Instant::now();

@@ -111,3 +111,32 @@ fn a_store_that_has_shrunk_waits_only_if_its_options_grow_again() {
     cluster.spawn(1, &[&both, "--expect=2"]);
     assert_waits(cluster.server_mut(1));
 }
+
+#[test]
+#[ignore = "slow"]
+fn members_that_have_seen_a_removal_do_not_wait_for_its_address() {
+    let mut cluster = Processes::start(2);
+    let contents = cluster[1].fill(0..10, "value");
+    // The list may have another name for the address than the node had.
+    let removed = cluster.address(2).replace("127.0.0.1", "localhost");
+    cluster[1].ok(&["node", "remove", "2"]);
+    cluster.destroy(2);
+    cluster[1].shell_while_paused(SNAPSHOT);
+    cluster.join();
+    let all = format!("{},{removed}", join(&cluster, &[1, 3]));
+    for _ in 0..2 {
+        [1, 3].into_iter().for_each(|id| cluster.stop(id));
+        [1, 3]
+            .into_iter()
+            .for_each(|id| cluster.spawn(id, &[&all, "--expect=3"]));
+        [1, 3].into_iter().for_each(|id| cluster.await_start(id));
+        cluster.settle();
+        assert_eq!(cluster[3].contents(), contents);
+    }
+
+    // A snapshot from between the removal and the join still waits for the new member.
+    [1, 3].into_iter().for_each(|id| cluster.stop(id));
+    cluster[1].shell(RESTORE);
+    cluster.spawn(1, &[&all, "--expect=3"]);
+    assert_waits(cluster.server_mut(1));
+}

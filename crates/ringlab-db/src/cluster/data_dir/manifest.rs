@@ -1,6 +1,6 @@
 //! `cluster.json`, which lists the nodes to start. Membership itself is in the nodes' journals.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
@@ -56,6 +56,12 @@ pub(super) struct Manifest {
     /// start named or it has had since. Tells a cluster that has shrunk from a snapshot of one that grew.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) most_members: Option<u32>,
+    /// The members of a cluster of processes, in the latest settled layout.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) members: Vec<NodeId>,
+    /// The addresses of the members that were seen to leave, until a start no longer lists them.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) removed: BTreeSet<String>,
     /// The latest epoch of the fencing tokens, which only a process without peers has.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) epoch: Option<u32>,
@@ -83,6 +89,8 @@ impl Manifest {
             founding: None,
             newest_in_snapshot: None,
             most_members: None,
+            members: Vec::new(),
+            removed: BTreeSet::new(),
             epoch: None,
         }
     }
@@ -94,6 +102,18 @@ impl Manifest {
 
     pub(super) fn set_peers(&mut self, peers: Vec<Contact>) {
         (self.format, self.peers) = (FORMAT, peers);
+    }
+
+    /// Records the members, and the addresses of those that have left. `peers` must still list these.
+    pub(super) fn set_members(&mut self, members: Vec<NodeId>) {
+        let has_left =
+            |peer: &&Contact| self.members.contains(&peer.id) && !members.contains(&peer.id);
+        let left = self.peers.iter().filter(has_left);
+        self.removed.extend(left.map(|peer| peer.address.clone()));
+        for member in self.peers.iter().filter(|peer| members.contains(&peer.id)) {
+            self.removed.remove(&member.address);
+        }
+        self.members = members;
     }
 
     /// Returns whether `found`, in place of this manifest's file, cannot be an earlier state of it.
