@@ -75,10 +75,10 @@ impl Shared {
 pub(crate) struct Put {
     /// The key
     key: OsString,
-    /// The value [default: read from stdin]
+    /// The value, or - to read it from stdin [default: -]
     #[arg(allow_negative_numbers = true)]
     value: Option<OsString>,
-    /// Read the value from a file
+    /// Read the value from a file, or from stdin with -
     #[arg(short, long, conflicts_with = "value")]
     file: Option<PathBuf>,
     /// Content type [default: text/plain for an argument, else application/octet-stream]
@@ -102,19 +102,21 @@ impl ClientCommand for Put {
         if self.if_absent {
             options.condition = Some(Condition::Absent);
         }
-        let is_text = self
-            .value
+        let argument = self.value.filter(|value| value != "-");
+        let is_text = argument
             .as_ref()
             .is_some_and(|value| value.to_str().is_some());
         let default_type = is_text.then(|| "text/plain; charset=utf-8".to_owned());
         options.content_type = self.content_type.or(default_type);
-        let value = match (self.value, self.file) {
+        let value = match (argument, self.file.filter(|path| path != "-")) {
             (Some(value), _) => value.into_encoded_bytes(),
             (None, Some(path)) => File::open(&path)
                 .and_then(read_value)
                 .with_context(|| format!("cannot read {}", path.display()))?,
             (None, None) if io::stdin().is_terminal() => {
-                bail!("no value; pass it as an argument, with --file or through a pipe")
+                bail!(
+                    "no value; pass it with --file, through a pipe, or as an argument other than -"
+                )
             }
             (None, None) => read_value(io::stdin()).context("cannot read stdin")?,
         };

@@ -282,3 +282,12 @@ fn commands_that_print_the_status_give_all_of_its_fields_however_soon_they_end()
         assert_eq!(fields(&[command, "--no-wait"]), expected, "{command}");
     }
 }
+
+#[test]
+fn a_dash_makes_put_read_stdin() {
+    let server = Server::start(&["--nodes=1"]);
+    for (source, value) in [("-", "piped"), ("--file -", "also piped"), ("-", "-")] {
+        server.shell(&format!("printf %s '{value}' | ringlab put key {source}"));
+        assert_eq!(server.contents()["key"], [value]);
+    }
+}
