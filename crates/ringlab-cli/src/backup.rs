@@ -5,6 +5,7 @@ mod destination;
 mod export;
 mod import;
 mod reader;
+mod repeats;
 mod uploads;
 
 pub(crate) use export::Export;

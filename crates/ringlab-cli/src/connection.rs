@@ -1,5 +1,7 @@
 //! The options that tell a subcommand how to reach a server.
 
+use std::io::ErrorKind;
+use std::net::TcpStream;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -7,13 +9,14 @@ use anyhow::{Result, ensure};
 use clap::{Args, value_parser};
 use ringlab_client::http::{Client, Options, Uri};
 
+const DEFAULT_ADDRESS: &str = "127.0.0.1:3000";
+
 #[derive(Args)]
 #[command(next_help_heading = "Connection")]
 pub(crate) struct Connection {
-    /// The server's URL
-    #[arg(long, global = true, env = "RINGLAB_URL")]
-    #[arg(default_value = "http://127.0.0.1:3000", value_parser = parse_url)]
-    url: Uri,
+    /// The server's URL [default: http://127.0.0.1:3000]
+    #[arg(long, global = true, env = "RINGLAB_URL", value_parser = parse_url)]
+    url: Option<Uri>,
     /// Bearer token
     #[arg(long, global = true, env = "RINGLAB_TOKEN", hide_env_values = true)]
     token: Option<String>,
@@ -31,15 +34,24 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
+    /// Returns whether no server is named, and nothing listens at the default address.
+    pub(crate) fn has_no_server(&self) -> bool {
+        self.url.is_none() && is_refused(DEFAULT_ADDRESS)
+    }
+
     pub(crate) fn client(self) -> Result<Client> {
         Ok(Client::new(Options {
-            url: self.url,
+            url: self.url.map_or_else(|| parse_url(DEFAULT_ADDRESS), Ok)?,
             token: self.token,
             admin_token: self.admin_token,
             ca_certificate: self.ca_cert,
             timeout: Duration::from_secs(self.timeout),
         })?)
     }
+}
+
+fn is_refused(address: &str) -> bool {
+    TcpStream::connect(address).is_err_and(|error| error.kind() == ErrorKind::ConnectionRefused)
 }
 
 fn parse_url(text: &str) -> Result<Uri> {
@@ -50,4 +62,21 @@ fn parse_url(text: &str) -> Result<Uri> {
         "expected a URL such as http://127.0.0.1:3000"
     );
     Ok(url)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::TcpListener;
+
+    use super::*;
+
+    #[test]
+    fn only_a_closed_port_counts_as_no_server() {
+        let silent = TcpListener::bind("127.0.0.1:0").unwrap();
+        assert!(!is_refused(&silent.local_addr().unwrap().to_string()));
+        assert!(is_refused(&format!(
+            "127.0.0.1:{}",
+            ringlab_testkit::free_port()
+        )));
+    }
 }

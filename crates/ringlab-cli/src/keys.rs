@@ -16,7 +16,7 @@ use ringlab_client::Sibling;
 use ringlab_client::http::{Client, Quorum, Versions, decode_key};
 use serde_json::{Value, json};
 
-pub(crate) use self::batch::RunBatch;
+pub(crate) use self::batch::{RunBatch, in_batches};
 pub(crate) use self::get::Get;
 pub(crate) use self::increment::Increment;
 pub(crate) use self::list::List;

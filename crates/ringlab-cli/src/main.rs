@@ -136,6 +136,13 @@ fn main() -> ExitCode {
             command, output, ..
         }) if command.is_offline() => output.finish(command.run_offline(output)),
         Command::Export(command) => command.run(),
+        Command::Import(Remote {
+            command,
+            output,
+            connection,
+        }) if command.is_dry_run() && connection.has_no_server() => {
+            output.finish(command.dry_run(None, output))
+        }
         Command::Import(command) => command.run(),
         Command::Restored(command) => command.output.finish(command.run()),
         Command::Planning(command) => command.run(),

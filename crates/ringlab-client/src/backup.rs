@@ -22,7 +22,7 @@ pub struct ImportResponse {
     /// What every release reports.
     #[serde(flatten)]
     pub imported: Imported,
-    /// How many records had expired, and so changed nothing.
+    /// How many records had expired, and so were not stored.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub expired: u64,
     /// The number of records that `missing_only` left out, because their keys have a value.

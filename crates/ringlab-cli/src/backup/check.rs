@@ -6,7 +6,7 @@ use std::time::UNIX_EPOCH;
 use anyhow::Result;
 use indicatif::ProgressBar;
 use ringlab_client::http::{Client, Method};
-use ringlab_client::{ImportResponse, SettingList};
+use ringlab_client::{ImportResponse, Imported, SettingList};
 use ringlab_core::internal::api::ApiResult;
 use ringlab_core::internal::backup::{Admission, Kind, Limits, Record, RepeatedKeys, at_line};
 use ringlab_core::internal::text::encode_key;
@@ -14,6 +14,7 @@ use ringlab_core::kv::Code;
 use ringlab_core::store::model::settings::{Setting, Settings};
 
 use super::reader::{from_core, read_lines};
+use super::repeats::LastRecords;
 
 /// Updating the progress bar for each record would take a good part of the time.
 const RECORDS_PER_UPDATE: u64 = 256;
@@ -25,6 +26,7 @@ pub(super) struct Check {
     repeated: Option<RepeatedKeys>,
     unix_millis: u64,
     found: ImportResponse,
+    last_records: LastRecords,
 }
 
 impl Check {
@@ -35,11 +37,16 @@ impl Check {
             repeated: missing_only.then(RepeatedKeys::default),
             unix_millis: UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64,
             found: ImportResponse::default(),
+            last_records: LastRecords::default(),
         }
     }
 
-    /// Returns what an import into an empty store would report.
-    pub(super) fn run(mut self, source: impl Read, bar: &ProgressBar) -> Result<ImportResponse> {
+    /// Returns what an import into an empty store would report, and the records that supersede others.
+    pub(super) fn run(
+        mut self,
+        source: impl Read,
+        bar: &ProgressBar,
+    ) -> Result<(ImportResponse, LastRecords)> {
         read_lines(source, |line| {
             if let Kind::Record(record) = line.kind {
                 let added = self.add(line.number, record);
@@ -50,13 +57,16 @@ impl Check {
             }
             Ok(())
         })?;
-        Ok(self.found)
+        Ok((self.found, self.last_records))
     }
 
     fn add(&mut self, line: u64, record: Record<'_>) -> ApiResult<()> {
         let key = record.decode_key()?;
         if let Some(repeated) = &mut self.repeated {
             repeated.check(line, &record)?;
+        } else if record.may_be_left_out(self.skips_siblings) {
+            let Imported { keys, skipped } = &self.found.imported;
+            self.last_records.insert(&key, keys + skipped.len() as u64);
         }
         match record.admit(&self.limits, self.unix_millis)? {
             Admission::Store(values) => values.validate()?,

@@ -6,7 +6,7 @@ use std::os::fd::AsRawFd;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{self, Path, PathBuf};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Error, Result};
 use indicatif::ProgressBar;
 use rustix::fs::{AtFlags, CWD, linkat};
 use serde_json::{Value, json};
@@ -22,7 +22,7 @@ pub(super) struct Exported {
     /// Whether it can stand in for an earlier backup. If not, that may be the last copy of some keys.
     pub(super) supersedes: bool,
     /// Why the command fails although it has written the backup.
-    pub(super) failure: Option<&'static str>,
+    pub(super) failure: Option<Error>,
 }
 
 /// Has `export` write to `path`, where `-` is stdout, and prints its report.
@@ -52,10 +52,7 @@ pub(super) fn deliver(
         }
     }
     output.write(summary, &exported.document, &[exported.headline])?;
-    if let Some(failure) = exported.failure {
-        bail!(failure);
-    }
-    Ok(())
+    exported.failure.map_or(Ok(()), Err)
 }
 
 /// Replaces the file at `path` atomically and durably. A device or pipe is written in place.

@@ -5,12 +5,13 @@ use std::io::{BufWriter, Write};
 use std::os::unix::ffi::OsStringExt;
 use std::path::{self, Path, PathBuf};
 
-use anyhow::{Result, ensure};
+use anyhow::{Error, Result, anyhow, ensure};
 use clap::Args;
 use indicatif::ProgressBar;
 use ringlab_client::Health;
 use ringlab_client::http::{Client, Method, Response, encode};
 use ringlab_core::internal::backup::Kind;
+use ringlab_core::kv::Code;
 use ringlab_server::internal::export_for_command;
 use ringlab_server::offline::{self, ExportError};
 use serde_json::json;
@@ -22,6 +23,8 @@ use crate::output::{Output, key_count, set_total};
 
 const POSSIBLE_LOSS: &str = "the backup has all that the cluster holds, but the cluster may have lost \
                              writes; follow the warning in `ringlab status`";
+const UNCHECKED: &str = "the backup was written, but the server did not say whether the cluster may \
+                         have lost writes, so export again";
 const INCOMPLETE: &str = "the backup was written, but may lack keys or recent writes; name the \
                           directories of all nodes, or accept whatever is left with --salvage";
 
@@ -55,15 +58,13 @@ impl ClientCommand for Export {
             .send()?;
         deliver(&self.file.unwrap_or("-".into()), output, |to, bar| {
             let keys = copy(response, to, bar)?;
-            // Gateways lack this route.
-            let health = client.request(Method::GET, "/v1/admin/health").fetch();
-            let is_complete = !health.is_ok_and(|health: Health| health.possibly_lost > 0.0);
+            let failure = doubt(client);
             Ok(Exported {
                 document: json!({ "keys": keys }),
                 headline: format!("exported {}", key_count(keys)),
                 warnings: Vec::new(),
-                supersedes: is_complete && keys > 0,
-                failure: (!is_complete).then_some(POSSIBLE_LOSS),
+                supersedes: failure.is_none() && keys > 0,
+                failure,
             })
         })
     }
@@ -102,10 +103,25 @@ impl Export {
                 document: json!(summary),
                 headline,
                 supersedes: summary.is_complete && summary.keys > 0,
-                failure: (!summary.is_complete && !options.salvage).then_some(INCOMPLETE),
+                failure: (!summary.is_complete && !options.salvage).then(|| anyhow!(INCOMPLETE)),
                 warnings: summary.warnings,
             })
         })
+    }
+}
+
+/// Returns why a backup that the server has just sent may be incomplete.
+fn doubt(client: &Client) -> Option<Error> {
+    match client
+        .request(Method::GET, "/v1/admin/health")
+        .fetch::<Health>()
+    {
+        Ok(health) => (health.possibly_lost > 0.0).then(|| anyhow!(POSSIBLE_LOSS)),
+        // A gateway keeps no record of losses, and an early release lacks the route.
+        Err(error) if [Code::Unsupported.name(), Code::NotFound.name()].contains(&&*error.code) => {
+            None
+        }
+        Err(error) => Some(Error::new(error).context(UNCHECKED)),
     }
 }
 

@@ -11,16 +11,18 @@ use std::thread;
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use indicatif::ProgressBar;
-use ringlab_client::http::{Client, Method};
-use ringlab_client::{ApiError, ImportResponse};
+use ringlab_client::http::{Client, Method, Quorum};
+use ringlab_client::{ApiError, ImportResponse, Operation};
 use ringlab_core::internal::backup;
 use ringlab_core::internal::backup::{Kind, Limits};
 use serde_json::json;
 
 use super::check::{Check, fetch_limits};
 use super::reader::read_lines;
+use super::repeats::{LastRecords, SentKeys};
 use super::uploads::{Lines, Uploads};
 use crate::ClientCommand;
+use crate::keys::in_batches;
 use crate::output::{Output, key_count, set_total, style};
 
 #[derive(Args)]
@@ -41,31 +43,34 @@ pub(crate) struct Import {
     /// Leave the keys that have a value as they are; keys deleted since the backup come back
     #[arg(long)]
     missing_only: bool,
-    /// Check the backup, and store nothing
+    /// Check the backup, and store nothing; needs no server unless --url names one
     #[arg(long)]
     dry_run: bool,
 }
 
 impl ClientCommand for Import {
     fn run(self, client: &Client, output: Output) -> Result<()> {
-        let mut source = self.open()?;
         if self.dry_run {
-            return self.dry_run(&source, client, output);
+            let limits = fetch_limits(client).context("cannot ask the server for its limits")?;
+            return self.dry_run(Some(limits), output);
         }
+        let mut source = self.open()?;
         // A repeated key must be found first, because another import would not replace its older values.
         if self.missing_only && !source.metadata()?.is_file() {
             source = spool(source).context(
                 "cannot copy the backup to a temporary file; name a file instead, or set TMPDIR",
             )?;
         }
+        let mut last_records = None;
         if source.metadata()?.is_file() {
             let start = source.stream_position()?;
-            fetch_limits(client)
+            let (_, found) = fetch_limits(client)
                 .and_then(|limits| self.check(&source, limits, output))
                 .context("nothing was imported")?;
+            last_records = Some(found);
             source.seek(io::SeekFrom::Start(start))?;
         }
-        let total = self.upload(source, client, &output.progress())?;
+        let total = self.upload(source, last_records.as_ref(), client, &output.progress())?;
         output.print(&json!(total), &describe(&total, "imported", "skipped"))
     }
 }
@@ -109,40 +114,47 @@ impl Import {
         Ok(File::from(io::stdin().as_fd().try_clone_to_owned()?))
     }
 
-    /// A backup can be verified on a machine that has no server.
-    fn dry_run(&self, source: &File, client: &Client, output: Output) -> Result<()> {
-        let is_unreachable = |error: &ApiError| error.code == "connection_failed";
-        let limits = match fetch_limits(client) {
-            Err(error) if error.downcast_ref().is_some_and(is_unreachable) => None,
-            result => Some(result?),
-        };
-        let found = self.check(source, limits.unwrap_or(Limits::HIGHEST), output)?;
+    pub(crate) const fn is_dry_run(&self) -> bool {
+        self.dry_run
+    }
+
+    /// Checks the backup against the `limits` of a server, if there is one.
+    pub(crate) fn dry_run(&self, limits: Option<Limits>, output: Output) -> Result<()> {
+        let (found, _) = self.check(&self.open()?, limits.unwrap_or(Limits::HIGHEST), output)?;
         let mut lines = describe(&found, "checked", "would skip");
         lines[0] += "; nothing was imported";
         if limits.is_none() {
-            lines.push("no server answered, so its limits were not checked".into());
+            lines.push("no server is named or running, so no server's limits were checked".into());
         }
         let mut document = json!(found);
         document["limits_checked"] = limits.is_some().into();
         output.print(&document, &lines)
     }
 
-    fn check(&self, source: &File, limits: Limits, output: Output) -> Result<ImportResponse> {
+    fn check(
+        &self,
+        source: &File,
+        limits: Limits,
+        output: Output,
+    ) -> Result<(ImportResponse, LastRecords)> {
         let bar = output.progress();
         bar.set_style(style("{spinner} checked {human_pos} keys, {elapsed}"));
         Check::new(limits, self.skip_siblings, self.missing_only).run(source, &bar)
     }
 
+    /// `last_records` is known if the source has been checked.
     fn upload(
         &self,
         source: impl Read,
+        last_records: Option<&LastRecords>,
         client: &Client,
         bar: &ProgressBar,
     ) -> Result<ImportResponse> {
-        let send = |lines| self.send(client, lines);
+        let send = |lines, outdated: &[Vec<u8>]| self.send(client, lines, outdated);
         thread::scope(|scope| {
             let mut uploads = Uploads::new(scope, &send, bar);
-            let mut batch = Lines::default();
+            let (mut batch, mut sent_keys) = (Lines::default(), SentKeys::default());
+            let mut records = 0;
             let read = read_lines(source, |line| {
                 if let Kind::Header(estimated_keys) = line.kind {
                     set_total(bar, bar.position().saturating_add(estimated_keys));
@@ -151,9 +163,23 @@ impl Import {
                     return Ok(());
                 };
                 if !batch.has_room_for(line.json.len()) {
+                    if last_records.is_none() {
+                        batch.keys.iter().for_each(|key| sent_keys.insert(key));
+                    }
                     uploads.start(take(&mut batch))?;
                 }
-                batch.add(line.number, record);
+                let (key, position) = (record.decode_key().ok(), records);
+                records += 1;
+                if let Some(key) = &key {
+                    if last_records.is_some_and(|last| last.is_superseded(key, position)) {
+                        uploads.total.imported.keys += 1;
+                        return Ok(());
+                    }
+                    if record.may_be_left_out(self.skip_siblings) && sent_keys.contains(key) {
+                        batch.outdated.push(key.clone());
+                    }
+                }
+                batch.add(line.number, key, record);
                 Ok(())
             });
             // The intact part of a damaged stream is restored before the damage is reported.
@@ -176,7 +202,32 @@ impl Import {
         })
     }
 
-    fn send(&self, client: &Client, mut batch: Vec<u8>) -> Result<ImportResponse, ApiError> {
+    fn send(
+        &self,
+        client: &Client,
+        batch: Vec<u8>,
+        outdated: &[Vec<u8>],
+    ) -> Result<ImportResponse, ApiError> {
+        let sent = self
+            .delete(client, outdated)
+            .and_then(|()| self.post(client, batch));
+        sent.map_err(|mut error| {
+            error.may_be_stored |= !outdated.is_empty();
+            error
+        })
+    }
+
+    fn delete(&self, client: &Client, keys: &[Vec<u8>]) -> Result<(), ApiError> {
+        in_batches(keys.iter().map(|key| Ok(Operation::delete(key))), |batch| {
+            let results = client.batch(&batch, Quorum::new(None, self.w))?;
+            results
+                .into_iter()
+                .find_map(|result| result.error)
+                .map_or(Ok(()), Err)
+        })
+    }
+
+    fn post(&self, client: &Client, mut batch: Vec<u8>) -> Result<ImportResponse, ApiError> {
         if batch.is_empty() {
             batch = [backup::header(0), backup::trailer(0)].concat();
         }

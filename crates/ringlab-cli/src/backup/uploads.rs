@@ -13,8 +13,8 @@ use ringlab_core::internal::backup::{Record, Stored};
 const BATCH_LINES: usize = 4096;
 const IN_FLIGHT_MAX: usize = 2;
 
-/// Sends lines of a backup to the server.
-type Sender<'a> = &'a (dyn Fn(Vec<u8>) -> Result<ImportResponse, ApiError> + Sync);
+/// Sends lines of a backup to the server, after deleting some keys.
+type Sender<'a> = &'a (dyn Fn(Vec<u8>, &[Vec<u8>]) -> Result<ImportResponse, ApiError> + Sync);
 
 /// A batch of records, one on each line.
 #[derive(Default)]
@@ -22,7 +22,9 @@ pub(super) struct Lines {
     /// The line on which each starts in the file.
     numbers: Vec<u64>,
     bytes: Vec<u8>,
-    keys: HashSet<Vec<u8>>,
+    pub(super) keys: HashSet<Vec<u8>>,
+    /// The keys to delete first.
+    pub(super) outdated: Vec<Vec<u8>>,
 }
 
 pub(super) struct Uploads<'scope, 'env> {
@@ -52,10 +54,10 @@ impl Lines {
         self.numbers.len() < BATCH_LINES && (fits || self.is_empty())
     }
 
-    /// Adds a record. An invalid key is left for the server to report.
-    pub(super) fn add(&mut self, number: u64, record: Record<'_>) {
+    /// Adds a record. An invalid key is `None`, and is left for the server to report.
+    pub(super) fn add(&mut self, number: u64, key: Option<Vec<u8>>, record: Record<'_>) {
         self.numbers.push(number);
-        self.keys.extend(record.decode_key());
+        self.keys.extend(key);
         // The reader has verified the checksum, and a server that is still to be upgraded would refuse it.
         record.without_checksum().write_line(&mut self.bytes);
     }
@@ -85,6 +87,7 @@ impl<'scope, 'env> Uploads<'scope, 'env> {
             numbers,
             bytes,
             keys,
+            outdated,
         }: Lines,
     ) -> Result<()> {
         let must_join =
@@ -93,7 +96,7 @@ impl<'scope, 'env> Uploads<'scope, 'env> {
             self.join_oldest()?;
         }
         let (send, last_line) = (self.send, numbers.last().copied().unwrap_or_default());
-        let upload = move || send(bytes).map_err(|error| renumber(error, &numbers));
+        let upload = move || send(bytes, &outdated).map_err(|error| renumber(error, &numbers));
         let thread = self.scope.spawn(upload);
         self.in_flight.push_back(Upload {
             keys,
@@ -162,7 +165,7 @@ mod tests {
     /// number (0 or 1) and the progress bar.
     fn upload(keys: [&str; 2], on_send: impl Fn(u8, &ProgressBar) + Sync) {
         let bar = ProgressBar::hidden();
-        let send = |bytes: Vec<u8>| {
+        let send = |bytes: Vec<u8>, _: &[Vec<u8>]| {
             on_send(u8::from(bytes.ends_with(b"1\"}]}\n")), &bar);
             let mut response = ImportResponse::default();
             response.imported.keys = 1;
@@ -173,7 +176,8 @@ mod tests {
             for (index, key) in (0..).zip(keys) {
                 let mut lines = Lines::default();
                 let line = format!(r#"{{"key":"{key}","siblings":[{{"value":"{index}"}}]}}"#);
-                lines.add(1, serde_json::from_str(&line).unwrap());
+                let record: Record<'_> = serde_json::from_str(&line).unwrap();
+                lines.add(1, record.decode_key().ok(), record);
                 uploads.start(lines).unwrap();
             }
             uploads.finish().unwrap();

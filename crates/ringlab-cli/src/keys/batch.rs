@@ -109,17 +109,18 @@ fn read_operations(mut input: impl BufRead) -> impl Iterator<Item = Result<Opera
 
 /// Passes `operations` to `send` in batches that a server and a proxy accept. If `operations` fails, those
 /// before the failure are still sent.
-pub(super) fn in_batches(
-    operations: impl Iterator<Item = Result<Operation>>,
-    mut send: impl FnMut(Batch) -> Result<()>,
-) -> Result<()> {
+pub(crate) fn in_batches<E>(
+    operations: impl Iterator<Item = Result<Operation, E>>,
+    mut send: impl FnMut(Batch) -> Result<(), E>,
+) -> Result<(), E> {
     let (mut batch, mut bytes, mut end) = (Batch::default(), 0, Ok(()));
     for operation in operations {
         let Ok(operation) = operation else {
             end = operation.map(drop);
             break;
         };
-        let size = serde_json::to_vec(&operation)?.len() + 1;
+        let json = serde_json::to_vec(&operation).expect("an operation has only string keys");
+        let size = json.len() + 1;
         if bytes > 0 && bytes + size > Batch::PROXY_BYTES_MAX {
             send(mem::take(&mut batch))?;
             bytes = 0;

@@ -173,7 +173,7 @@ fn a_flipped_bit_stops_a_file_before_its_first_record_and_a_stream_at_that_line(
 }
 
 #[test]
-fn a_dry_run_stores_nothing_and_needs_no_server() {
+fn a_dry_run_stores_nothing_and_fails_unless_the_named_server_answers() {
     let mut server = Server::start(&["--nodes=1", "--set=merge=last-writer-wins"]);
     let plain = r#"{"key":"a","siblings":[{"value":"YQ=="}]}"#;
     fs::write(server.path("backup"), [plain, RECORD].join("\n")).unwrap();
@@ -186,11 +186,92 @@ fn a_dry_run_stores_nothing_and_needs_no_server() {
     );
     assert!(server.contents().is_empty());
     // A stopped server's port could go to another test's server.
-    server.url = format!("http://127.0.0.1:{}", free_port());
-    assert_eq!(
-        server.json(&dry_run),
-        serde_json::json!({ "keys": 2, "limits_checked": false })
-    );
+    let closed = format!("http://127.0.0.1:{}", free_port());
+    for url in [server.url.replace("http:", "https:"), closed] {
+        server.url = url;
+        server.fails(&dry_run, 1, "cannot ask the server for its limits");
+    }
+}
+
+#[test]
+fn the_last_record_of_a_key_wins_even_if_it_is_not_stored() {
+    let server = Server::start(&["--nodes=1", "--set=merge=last-writer-wins"]);
+    let record = |key: &str, deadline: &str| {
+        format!(r#"{{"key":"{key}","siblings":[{{"value":"YQ=="{deadline}}}]}}"#)
+    };
+    let (past, future) = (r#","expires_at_ms":1"#, r#","expires_at_ms":9000000000000"#);
+    let earlier = ["cart", "ended", "live", "renewed"].map(|key| record(key, ""));
+    let later = [
+        RECORD.to_owned(),
+        record("ended", past),
+        record("live", past),
+        record("renewed", future),
+        record("other", past),
+    ];
+    // The padding puts the two backups in different requests.
+    let padded = record("pad", "").replacen(',', &format!(",{}", " ".repeat(1_000_000)), 1);
+    for (between, script, expected) in [
+        ("", "cat backup | ringlab import", "live other renewed"),
+        (&padded, "ringlab import backup", "live other pad renewed"),
+        // A pipe has replaced the key's value before the later record arrives.
+        (&padded, "cat backup | ringlab import", "other pad renewed"),
+    ] {
+        server.shell("ringlab delete --all; ringlab put live today; ringlab put other today");
+        fs::write(
+            server.path("backup"),
+            [&earlier.concat(), between, &later.concat()].concat(),
+        )
+        .unwrap();
+        server.shell(&format!("{script} --skip-siblings"));
+        let contents = server.contents();
+        assert!(
+            contents.keys().eq(expected.split(' ')),
+            "{script}: {contents:?}"
+        );
+        assert!(
+            contents
+                .get("live")
+                .is_none_or(|values| values == &["today"])
+        );
+    }
+}
+
+#[test]
+fn an_export_fails_unless_it_learns_whether_writes_were_lost() {
+    let error =
+        |code| format!("503 Error\r\n\r\n{{\"error\":{{\"code\":\"{code}\",\"message\":\"no\"}}}}");
+    for (health, is_gateway) in [
+        (error("overloaded"), false),
+        ("502 Bad Gateway\r\n\r\n".into(), false),
+        ("200 OK\r\n\r\n<html>".into(), false),
+        (error("unsupported"), true),
+    ] {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let mut server = Server::new(&[]);
+        server.url = listener.local_addr().unwrap().to_string();
+        thread::spawn(move || {
+            for response in [format!("200 OK\r\n\r\n{RECORD}\n"), health] {
+                let (mut stream, _) = listener.accept().unwrap();
+                BufReader::new(&stream)
+                    .lines()
+                    .map(Result::unwrap)
+                    .find(String::is_empty);
+                write!(stream, "HTTP/1.0 {response}").unwrap();
+            }
+        });
+        fs::write(server.path("backup"), "previous\nrecords").unwrap();
+        if is_gateway {
+            server.ok(&["export", "backup"]);
+        } else {
+            server.fails(&["export", "backup"], 1, "did not say whether");
+        }
+        assert!(
+            fs::read_to_string(server.path("backup"))
+                .unwrap()
+                .contains("cart")
+        );
+        assert_eq!(server.path("backup.aside").exists(), !is_gateway);
+    }
 }
 
 #[test]

@@ -43,7 +43,7 @@ impl ImportOptions {
 pub struct Imported {
     /// The number of records, other than those that were `kept`.
     pub keys: u64,
-    /// How many of those had expired, and so changed nothing.
+    /// How many of those had expired, and so were not stored.
     pub expired: u64,
     /// The number of records that [`ImportOptions::missing_only`] left out.
     pub kept: u64,
@@ -88,7 +88,8 @@ impl Cluster {
     }
 
     /// Replaces the keys that are in a backup, leaves the others alone, and returns the number of
-    /// records. A value that has expired is left out, and a record with no other value changes nothing.
+    /// records. Only the last record of a key counts. A value that has expired is left out, and a record
+    /// with no other value changes nothing.
     ///
     /// The imported values get new ETags and contexts.
     ///

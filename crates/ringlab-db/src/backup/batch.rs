@@ -25,7 +25,7 @@ pub struct Destination<'a> {
 pub(super) struct Pending {
     pub(super) line: u64,
     pub(super) key: Vec<u8>,
-    /// At least one.
+    /// None if the record only deletes what an earlier one has stored.
     pub(super) objects: Vec<Object>,
 }
 

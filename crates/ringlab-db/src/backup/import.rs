@@ -1,5 +1,7 @@
 //! Reads a backup as it arrives, checks its records, and collects them in batches.
 
+use std::collections::HashSet;
+use std::hash::BuildHasher;
 use std::mem;
 
 use ringlab_client::ImportResponse;
@@ -35,6 +37,10 @@ pub struct Import {
     repeated: RepeatedKeys,
     batch: Vec<Pending>,
     batch_bytes: usize,
+    /// The [fingerprints](Self::fingerprint) of the keys in `batch`.
+    batch_keys: HashSet<u64>,
+    /// Those of the earlier batches.
+    stored_keys: HashSet<u64>,
     /// The line of the latest record.
     last_line: u64,
     has_written: bool,
@@ -56,6 +62,8 @@ impl Import {
             repeated: RepeatedKeys::default(),
             batch: Vec::new(),
             batch_bytes: 0,
+            batch_keys: HashSet::new(),
+            stored_keys: HashSet::new(),
             last_line: 0,
             has_written: false,
             stored: Stored::default(),
@@ -69,7 +77,8 @@ impl Import {
         self.reader.push(bytes);
     }
 
-    /// Returns roughly how much memory the import holds.
+    /// Returns roughly how much memory the import holds. That leaves out `stored_keys`, which is small
+    /// beside the store, so that no backup is refused for its length.
     pub fn held_bytes(&self) -> usize {
         self.batch_bytes + self.skipped_bytes + self.repeated.bytes() + self.reader.buffered_bytes()
     }
@@ -126,6 +135,9 @@ impl Import {
         }
         match record.admit(&self.limits, backend.unix_millis(&key))? {
             Admission::Store(values) => {
+                if !self.options.missing_only {
+                    self.batch_keys.insert(self.fingerprint(&key));
+                }
                 self.batch.push(Pending {
                     line: number,
                     key,
@@ -136,11 +148,35 @@ impl Import {
             Admission::Expired => {
                 self.response.imported.keys += 1;
                 self.response.expired += 1;
+                self.cancel_earlier_records(number, key);
             }
-            Admission::HasSiblings(error) => self.skip(encode_key(&key), error)?,
+            Admission::HasSiblings(error) => {
+                self.skip(encode_key(&key), error)?;
+                self.cancel_earlier_records(number, key);
+            }
         }
         self.last_line = number;
         Ok(())
+    }
+
+    /// Keeps the earlier records of `key` from outliving the one on `line`, which stores nothing. If one
+    /// of them has already replaced the key's values, the key is deleted.
+    fn cancel_earlier_records(&mut self, line: u64, key: Vec<u8>) {
+        let fingerprint = self.fingerprint(&key);
+        if self.batch_keys.contains(&fingerprint) {
+            let is_earlier = |record: &mut Pending| record.key == key && !record.objects.is_empty();
+            self.response.imported.keys += self.batch.extract_if(.., is_earlier).count() as u64;
+        }
+        if self.stored_keys.remove(&fingerprint) {
+            self.batch_bytes += key.len();
+            let objects = Vec::new();
+            self.batch.push(Pending { line, key, objects });
+        }
+    }
+
+    /// Stands for a key, in less memory. The hash has a random seed.
+    fn fingerprint(&self, key: &[u8]) -> u64 {
+        self.stored_keys.hasher().hash_one(key)
     }
 
     /// Skips a record with siblings that this store cannot keep, or fails with `error` if the import
@@ -160,6 +196,7 @@ impl Import {
     async fn flush(&mut self, to: Destination<'_>) -> ApiResult<()> {
         let batch = mem::take(&mut self.batch);
         self.batch_bytes = 0;
+        self.batch_keys.clear();
         self.has_written = true;
         self.stored.may_have_more = true;
         let writer = BatchWriter {
@@ -168,11 +205,17 @@ impl Import {
             missing_only: self.options.missing_only,
         };
         let results = writer.store_all(&batch).await;
-        for fate in results {
+        for (record, fate) in batch.iter().zip(results) {
             match fate? {
                 Fate::Kept => self.response.kept += 1,
                 Fate::Abandoned => {}
-                Fate::Stored => self.response.imported.keys += 1,
+                Fate::Stored if record.objects.is_empty() => {}
+                Fate::Stored => {
+                    self.response.imported.keys += 1;
+                    if !self.options.missing_only {
+                        self.stored_keys.insert(self.fingerprint(&record.key));
+                    }
+                }
             }
         }
         self.stored = Stored {

@@ -19,8 +19,8 @@ const CHUNK_BYTES: usize = 64 << 10;
 /// # Backups
 ///
 /// A backup has the format of `ringlab export` and `ringlab import`: each key's values, with their
-/// content types and deadlines, but no settings. Both methods stream, so their memory does not grow
-/// with the store.
+/// content types and deadlines, but no settings. Both methods stream, and an import keeps only an
+/// 8-byte hash of each key in memory.
 ///
 /// They call the writer or reader on the task that awaits them. If it may block for long, as a pipe or
 /// a socket does, await them on a thread of their own.
@@ -79,7 +79,8 @@ impl Database {
     }
 
     /// Replaces the keys that are in a backup, leaves the others alone, and returns the number of
-    /// records. Values keep their deadlines, and a record whose values have all expired changes nothing.
+    /// records. Values keep their deadlines, and a record whose values have all expired is not stored.
+    /// The last record of a key wins: an expired one deletes what an earlier one has stored.
     ///
     /// An import is not atomic: it stores the records in batches as it reads them, and other calls see
     /// them. One that has failed, or whose future was dropped, can be repeated.

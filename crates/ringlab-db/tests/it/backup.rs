@@ -43,6 +43,38 @@ impl Write for Broken {
 }
 
 #[tokio::test]
+async fn an_expired_record_cancels_the_earlier_records_of_its_key() {
+    let (db, _directory) = open(1, &[]).await;
+    for key in ["live", "repeated"] {
+        db.put(key, "today").await.unwrap();
+    }
+    let record = |key: &str, deadline: &str| {
+        format!(r#"{{"key":"{key}","siblings":[{{"value":"YQ=="{deadline}}}]}}"#)
+    };
+    let expired = ["00", "01", "live", "pending", "repeated"];
+    let backups = [
+        // Its first keys are stored before the import reads on.
+        backup(12),
+        ["pending", "repeated"].map(|key| record(key, "")).concat(),
+        expired
+            .map(|key| record(key, r#","expires_at_ms":1"#))
+            .concat(),
+        record("01", ""),
+    ];
+    assert_eq!(db.import(backups.concat().as_bytes()).await.unwrap(), 20);
+    for (key, value) in [
+        ("00", None),
+        ("01", Some("a")),
+        ("live", Some("today")),
+        ("pending", None),
+        ("repeated", Some("today")),
+    ] {
+        assert_eq!(db.get(key).await.unwrap(), value.map(Into::into), "{key}");
+    }
+    db.close().await;
+}
+
+#[tokio::test]
 async fn a_backup_keeps_siblings_types_and_deadlines() {
     let ((from, _a), (to, _b)) = (open(3, &[]).await, open(1, &[]).await);
     let options = WriteOptions::new().content_type("text/plain");

@@ -12,6 +12,8 @@ use crate::store::backup::{self, Admission, Limits, Record};
 #[derive(Debug)]
 pub struct Import {
     draft: Cluster,
+    /// The draft before its first record.
+    original: Cluster,
     options: ImportOptions,
     reader: backup::Reader,
     repeated: backup::RepeatedKeys,
@@ -33,6 +35,7 @@ impl Import {
         };
         draft.reseed(token(seed).0 ^ cluster.unix_millis());
         Ok(Self {
+            original: draft.clone(),
             draft,
             options,
             reader: backup::Reader::default(),
@@ -57,8 +60,12 @@ impl Import {
                 if self.options.missing_only {
                     self.repeated.check(number, &record)?;
                 }
-                self.draft
-                    .import_record(record, self.options, &mut self.imported)
+                self.draft.import_record(
+                    record,
+                    self.options,
+                    &mut self.original,
+                    &mut self.imported,
+                )
             };
             apply().map_err(|mut error| {
                 error.may_be_stored = false;
@@ -119,20 +126,28 @@ impl Cluster {
         Ok(empty)
     }
 
+    /// `original` is the cluster as it was before the import.
     fn import_record(
         &mut self,
         record: Record<'_>,
         options: ImportOptions,
+        original: &mut Self,
         imported: &mut Imported,
     ) -> ApiResult<()> {
         let key = record.decode_key()?;
         match record.admit(&Limits::of(&self.settings), self.unix_millis())? {
-            Admission::Expired => imported.expired += 1,
+            Admission::Expired => {
+                // Undo any earlier record of the key.
+                let before = original.values(&key)?;
+                if self.values(&key)? != before {
+                    self.restore(key, before)?;
+                }
+                imported.expired += 1;
+            }
             Admission::HasSiblings(error) => return Err(error),
             Admission::Store(values) => {
                 let objects = values.decode()?;
-                if options.missing_only && !self.fetch(&key, Quorum::default())?.objects.is_empty()
-                {
+                if options.missing_only && !self.values(&key)?.is_empty() {
                     imported.kept += 1;
                     return Ok(());
                 }
@@ -143,10 +158,14 @@ impl Cluster {
         Ok(())
     }
 
+    fn values(&mut self, key: &[u8]) -> ApiResult<Vec<Object>> {
+        Ok(self.fetch(key, Quorum::default())?.objects)
+    }
+
     /// Writes all values with the same context, so they replace the old ones but not each other.
     fn restore(&mut self, key: Vec<u8>, mut objects: Vec<Object>) -> ApiResult<()> {
         let mut write = Write::replacing(key, None, Quorum::default());
-        if objects.len() == 1 {
+        if objects.len() <= 1 {
             write.object = objects.pop();
             return self.write(DEPLOYMENT.write_request(&write)?).map(drop);
         }

@@ -111,6 +111,25 @@ fn an_expired_record_changes_nothing_and_other_keys_stay() {
 }
 
 #[test]
+fn an_expired_record_cancels_the_earlier_records_of_its_key() {
+    let mut cluster = three().build().unwrap();
+    cluster.put("live", "today").unwrap();
+    let record = |key: &str, deadline: &str| {
+        format!(r#"{{"key":"{key}","siblings":[{{"value":"YQ=="{deadline}}}]}}"#)
+    };
+    let keys = ["live", "missing", "renewed"];
+    let backups = [
+        keys.map(|key| record(key, "")).concat(),
+        keys.map(|key| record(key, r#","expires_at_ms":1"#))
+            .concat(),
+        record("renewed", ""),
+    ];
+    assert_eq!(cluster.import(backups.concat()), Ok(7));
+    assert_eq!(cluster.list("").unwrap(), ["live", "renewed"]);
+    assert_eq!(cluster.get("live").unwrap().unwrap(), "today");
+}
+
+#[test]
 fn the_limits_are_checked_before_a_value_is_decoded() {
     let mut cluster = three().setting("value-bytes-max", "9 B").build().unwrap();
     let record = |siblings: &str| format!(r#"{{"key":"k","siblings":[{siblings}]}}"#);

@@ -14,7 +14,8 @@ use crate::store::model::envelope;
 pub enum Admission<'a> {
     /// It replaces the key's values with these.
     Store(Values<'a>),
-    /// It leaves the key as it is, because all of the record's values have expired.
+    /// It stores nothing, because all of the record's values have expired. The record still cancels the
+    /// earlier ones of its key.
     Expired,
     /// The record has several values, and the store keeps only one. It skips the record, or fails with
     /// this error.
@@ -29,6 +30,13 @@ pub struct Values<'a> {
 }
 
 impl<'a> Record<'a> {
+    /// Returns whether an import may leave this record out, whatever the store's clock and limits.
+    #[must_use]
+    pub fn may_be_left_out(&self, skips_siblings: bool) -> bool {
+        let expires = |sibling: &Sibling<'_>| sibling.expires_at_ms.is_some();
+        self.siblings.iter().all(expires) || (skips_siblings && self.siblings.len() > 1)
+    }
+
     /// Decides on the record, for a store with `limits` whose clock shows `unix_millis`.
     pub fn admit(self, limits: &Limits, unix_millis: u64) -> ApiResult<Admission<'a>> {
         let has_checksum = self.has_checksum();

@@ -18,7 +18,8 @@ use crate::http_error::{ApiResult, HttpResult};
 ///
 /// Takes an export, or just some of its record lines. Each record replaces its key's values, so a
 /// failed import can be repeated. Values keep their deadlines, and a record whose values have all
-/// expired changes nothing. Keys that are not in the backup are left alone.
+/// expired is not stored. The last record of a key wins: an expired or skipped one deletes what an
+/// earlier one of the same request has stored. Keys that are not in the backup are left alone.
 ///
 /// It stops at the first record that is malformed, exceeds a limit or does not match its checksum. The
 /// error names that line, and says which records were stored.
