@@ -16,6 +16,10 @@ pub struct WatchRequest {
     /// How long to wait for a change: up to 55,000 milliseconds, and 10,000 by default.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub wait_ms: Option<u64>,
+    /// Answers only once each key's state is as safe as an acknowledged write, for an update that has
+    /// nothing to write. It needs a `wait_ms` of 0.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub confirm: bool,
 }
 
 /// A key, and the state in which the client last saw it.

@@ -110,6 +110,36 @@ async fn one_interface() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
+#[tokio::test]
+#[rustfmt::skip]
+async fn typed_values() -> Result<(), Box<dyn Error>> {
+    use ringlab::kv::{self, Store};
+
+    #[derive(serde::Serialize, serde::Deserialize)]
+    struct Todo {
+        title: String,
+        done: bool,
+    }
+
+    async fn finish_all(store: &impl Store) -> kv::Result<()> {
+        let todos = store.json::<Todo>();
+        let mut live = todos.watch_entries("todo/");
+        while let Some(list) = live.next().await {
+            let Some((key, _)) = list?.into_iter().find(|(_, todo)| !todo.done) else { break };
+            todos.update(key, |todo| Some(Todo { done: true, ..todo? })).await?;
+        }
+        Ok(())
+    }
+
+    let store = ringlab::Cluster::builder().node("a").build()?.into_shared();
+    for key in ["todo/1", "todo/2"] {
+        store.put(key, r#"{"title":"tea","done":false}"#).await?;
+    }
+    finish_all(&store).await?;
+    assert_eq!(store.get("todo/2").await?, Some(r#"{"title":"tea","done":true}"#.into()));
+    Ok(())
+}
+
 #[rustfmt::skip]
 mod cart {
     use std::time::Duration;

@@ -2,6 +2,7 @@
 
 mod builder;
 mod clock;
+mod system_clock;
 mod gc;
 mod lineage;
 mod changes;
@@ -31,6 +32,7 @@ use std::time::Duration;
 pub use self::backup::{ImportOptions, Imported};
 pub use self::builder::ClusterBuilder;
 use self::changes::Changes;
+use self::clock::Clock;
 use self::driver::Driver;
 use self::gc::Collector;
 use self::lineage::Lineage;
@@ -38,7 +40,7 @@ pub use self::membership::Moved;
 pub use self::moves::KeyMove;
 use self::route::LastRoute;
 pub use self::route::Route;
-pub use self::shared::SharedCluster;
+pub use self::shared::{ClusterGuard, SharedCluster};
 use crate::ring::NodeId;
 use crate::ring::hash_ring::HashRing;
 use crate::store::Sequencer;
@@ -49,9 +51,10 @@ use crate::store::storage::disk::NoDisk;
 
 /// A replicated key-value store whose nodes all run in memory, on the caller's thread.
 ///
-/// These are the server's nodes, with its defaults, limits and answers. Only their disks, network
-/// and clock are virtual, so a cluster also runs on `wasm32-unknown-unknown`, and the same calls
-/// always give the same results. Every call returns once the nodes have done its work.
+/// These are the server's nodes, with its defaults, limits and answers. Only their disks and network
+/// are virtual, so a cluster also runs on `wasm32-unknown-unknown`. Every call returns once the nodes have
+/// done its work. Values expire by the system's clock. With a [virtual one](ClusterBuilder::start_time), the
+/// same calls always give the same results.
 ///
 /// ```
 /// # use ringlab_core as ringlab;
@@ -106,6 +109,7 @@ pub struct Cluster {
     lineage: Lineage,
     changes: Changes,
     route: LastRoute,
+    clock: Clock,
     /// When the clock started, since 1970.
     start: Duration,
 }

@@ -63,7 +63,7 @@ pub mod keyspace {
 /// Conversions between the API and its Rust types.
 #[cfg(feature = "store")]
 pub mod kv {
-    pub use crate::kv::results::{only_value, system_time};
+    pub use crate::kv::conversions::only_value;
 }
 
 /// The hash trees that anti-entropy compares.

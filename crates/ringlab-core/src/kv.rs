@@ -1,7 +1,6 @@
 //! The trait [`Store`], and the options, results and errors of reads and writes.
 //!
-//! [`Cluster`](crate::Cluster) and the durable `Database` of the crate `ringlab-db` share these
-//! types, and have the rules and limits of the server's HTTP API.
+//! Every store shares these types, and has the rules and limits of the server's HTTP API.
 //!
 //! | Limit | Value |
 //! |---|---|
@@ -41,20 +40,40 @@
 //! ```
 
 mod store;
-pub(crate) mod update;
+mod any_store;
+mod operation;
 mod options;
-pub(crate) mod results;
+mod results;
 mod error;
+pub(crate) mod update;
+mod batch;
+mod watch;
+mod live_list;
+#[cfg(feature = "serde")]
+mod json;
+mod session;
+pub(crate) mod tasks;
+mod time;
+#[cfg(feature = "store")]
+pub(crate) mod conversions;
 
 #[doc(no_inline)]
 pub use bytes::Bytes;
 
+pub use self::any_store::AnyStore;
 pub use self::error::{Error, Result};
+#[cfg(feature = "serde")]
+pub use self::json::Json;
+pub use self::operation::{Operation, Outcome};
 pub use self::options::{
     Condition, IncrementOptions, ListOptions, ReadOptions, TouchOptions, WriteOptions,
 };
-pub(crate) use self::results::system_time;
 pub use self::results::{Count, Entry, Page, Value, Versions, Written};
+pub use self::session::Session;
 pub use self::store::Store;
-#[doc(inline)]
-pub use crate::store::api::Code;
+pub use self::tasks::{MaybeSend, MaybeSync};
+pub use self::time::{system_time, unix_millis, whole_seconds};
+pub use self::update::{Lifetime, UpdateOptions};
+pub use self::watch::Watch;
+pub use crate::code::Code;
+pub use crate::limits::{KEY_BYTES_MAX, VALUE_BYTES_MAX};

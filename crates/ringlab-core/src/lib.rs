@@ -2,13 +2,17 @@
 
 #[cfg(feature = "store")]
 pub mod cluster;
-#[cfg(feature = "store")]
+#[cfg(feature = "kv")]
 pub mod kv;
 #[cfg(feature = "store")]
 pub mod store;
 pub mod ring;
 pub mod keyspace;
 pub mod codec;
+#[cfg(feature = "kv")]
+mod code;
+#[cfg(feature = "kv")]
+mod limits;
 mod sorted;
 pub mod time;
 #[doc(hidden)]

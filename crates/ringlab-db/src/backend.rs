@@ -43,6 +43,11 @@ pub trait Backend: Send + Sync {
     /// Reads a key, and never returns an older state than an earlier such read through any process.
     fn read_monotonic<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<Versions>>;
 
+    /// Reads a key, and answers only once that state is as safe as an acknowledged write.
+    fn read_confirmed<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<Versions>> {
+        self.read_monotonic(key)
+    }
+
     /// Like [`read_monotonic`](Self::read_monotonic), for a caller that needs no values.
     fn read_state<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<KeyState>> {
         Box::pin(async move {
@@ -153,6 +158,17 @@ pub fn largest_value<'a>(writes: impl IntoIterator<Item = &'a Write>) -> usize {
 }
 
 impl dyn Backend {
+    /// Returns how many of `operations` count as one towards the scheduler's concurrency limit. This is
+    /// 1 if any is a read, because each read goes to its coordinator as a separate request.
+    pub fn operations_per_slot(&self, operations: &[&Operation]) -> usize {
+        let writes = operations.iter().map(|operation| match operation {
+            Operation::Write(write) => Some(write),
+            Operation::Read(..) => None,
+        });
+        let writes: Option<Vec<_>> = writes.collect();
+        writes.map_or(1, |writes| self.writes_per_slot(largest_value(writes)))
+    }
+
     pub async fn execute(&self, operation: &Operation) -> ApiResult<Reply> {
         match operation {
             Operation::Read(key, quorum) => self.read(key, *quorum).await.map(Reply::from),

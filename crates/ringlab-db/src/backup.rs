@@ -29,7 +29,7 @@ async fn retry_if<T, F: Future<Output = ApiResult<T>>>(
 ) -> ApiResult<T> {
     for retry in 0..RETRIES_MAX {
         match step().await {
-            Err(error) if error.code.is_transient() && is_safe(&error) => {}
+            Err(error) if error.code.status() == 503 && is_safe(&error) => {}
             result => return result,
         }
         tokio::time::sleep(RETRY_PAUSE * (1 << retry)).await;

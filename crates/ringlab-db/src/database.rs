@@ -5,6 +5,7 @@ mod pacing;
 mod directories;
 mod keys;
 mod kv_store;
+mod batch;
 mod watch;
 mod backup;
 mod backup_error;
@@ -28,7 +29,8 @@ use crate::{Config, Error, advice};
 ///
 /// It runs the server's nodes on a data directory, or uses Valkey as the server's gateway does, with
 /// the rules and limits of the HTTP API. The methods for keys are those of [`ringlab_core::Cluster`], with
-/// the types in [`kv`]. The trait [`kv::Store`] adds [`update`](kv::Store::update). Clones are cheap, and share the store.
+/// the types in [`kv`]. The trait [`kv::Store`] adds updates, batches, live lists and typed values.
+/// Clones are cheap, and share the store. Each is a client of its own, whose writes hold back no other's watch.
 ///
 /// ```
 /// use std::time::Duration;
@@ -68,6 +70,7 @@ use crate::{Config, Error, advice};
 #[derive(Clone)]
 pub struct Database {
     state: Arc<State>,
+    session: kv::Session,
 }
 
 impl Database {
@@ -121,7 +124,8 @@ impl Database {
         config.check(None).map_err(Error::for_library)?;
         config.resolve_paths()?;
         let state = Arc::new(State::open(config).await.map_err(Error::for_library)?);
-        Ok(Self { state })
+        let session = kv::Session::with_client_per_clone();
+        Ok(Self { state, session })
     }
 
     /// Returns the nodes and their health, as `ringlab status` shows them.
@@ -134,7 +138,7 @@ impl Database {
     }
 
     /// Finishes the calls in progress, stops the nodes and frees the data directory. Later calls on
-    /// any clone, and watchers, fail with [`Code::Unavailable`].
+    /// any clone, and watchers, fail with [`Code::Closed`].
     ///
     /// Calls get up to `Config::shutdown_timeout` to finish. Once this future has been polled, the
     /// database closes even if it is dropped.
@@ -150,7 +154,7 @@ fn for_library(mut error: ApiError) -> ApiError {
 }
 
 fn closed() -> ApiError {
-    Code::Unavailable.error("the database is closed; open it again")
+    Code::Closed.error("the database is closed; open it again")
 }
 
 impl fmt::Debug for Database {

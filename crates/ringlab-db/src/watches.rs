@@ -144,6 +144,13 @@ impl Watches {
         backend.read_monotonic(key).await
     }
 
+    /// Like [`read`](Self::read), for an update that has nothing to write.
+    pub async fn read_confirmed(&self, backend: &dyn Backend, key: &[u8]) -> ApiResult<Versions> {
+        // It may wait for replicas, and must not hold up the watches of other keys meanwhile.
+        let _share = self.key_reads.wait(token(key)).await?;
+        backend.read_confirmed(key).await
+    }
+
     /// Like [`read`](Self::read), for a caller that needs no values.
     pub async fn read_state(&self, backend: &dyn Backend, key: &[u8]) -> ApiResult<KeyState> {
         let _slots = self.wait_to_read(backend, key).await?;

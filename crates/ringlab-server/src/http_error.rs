@@ -58,7 +58,7 @@ impl IntoResponse for ErrorBody {
         let headers = response.headers_mut();
         if code == Code::Unauthorized {
             headers.insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
-        } else if code.is_transient() {
+        } else if code.status() == 503 {
             headers.insert(header::RETRY_AFTER, HeaderValue::from_static("1"));
         }
         response

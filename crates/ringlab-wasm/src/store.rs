@@ -62,9 +62,8 @@ impl Store {
         if let Some(virtual_nodes) = virtual_nodes {
             builder = builder.virtual_nodes(virtual_nodes);
         }
-        if let Some(millis) = start_millis {
-            builder = builder.start_time(system_time(millis));
-        }
+        // The package moves the clock itself. By default, a virtual one starts in the year 2000.
+        builder = builder.start_time(system_time(start_millis.unwrap_or(946_684_800_000.0)));
         builder.build().map(Self).map_err(failure)
     }
 

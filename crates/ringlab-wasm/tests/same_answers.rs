@@ -150,6 +150,8 @@ fn list(items: impl IntoIterator<Item = impl ToString>) -> String {
 
 fn transcript(seed: u64) -> String {
     let builder = Cluster::builder().nodes(NODES[..3].iter().copied());
+    let builder =
+        builder.start_time(std::time::UNIX_EPOCH + std::time::Duration::from_secs(946_684_800));
     let mut run = Run {
         cluster: builder.build().unwrap(),
         reads: BTreeMap::new(),

@@ -21,7 +21,7 @@
 //! | Item | Use |
 //! |---|---|
 //! | [`Cluster`], [`ClusterBuilder`] | store values, and add, remove or crash nodes |
-//! | [`kv::Store`], [`SharedCluster`] | write async code once for a cluster, a database and a simulation |
+//! | [`kv::Store`], [`SharedCluster`] | write async code once for a cluster, a database, a server and a simulation |
 //! | [`kv::WriteOptions`], [`kv::Versions`], [`kv::Error`] | expiry, conditions, siblings and failures |
 //! | [`HashRing`], [`Node`] | only map keys to named nodes, with weights and zones |
 //! | `Database`, in the crate `ringlab-db` | keep the values on disk |
@@ -63,7 +63,7 @@
 //! has the rest. These modules are documented in those crates, and have the same paths under `ringlab`.
 //! To compile only the ring, depend on `ringlab-core` without its default features.
 //!
-//! The crate has no clock, system randomness, threads or sockets. A driver supplies messages, the
+//! A node has no clock, system randomness, threads or sockets. A driver supplies messages, the
 //! time and random numbers, and carries out the effects it gets back. The only I/O goes through the
 //! [`Disk`](store::storage::disk::Disk) trait. The same code therefore runs natively, in a browser,
 //! and in a simulator that can replay any failure from its seed.

@@ -90,12 +90,18 @@ fn server(checkout: &Checkout, options: &[OsString]) -> Result<(), Failure> {
 }
 
 fn database(checkout: &Checkout) -> Result<(), Failure> {
-    process::run(checkout.cargo().args([
-        "run",
-        "--release",
-        "--package=ringlab-db",
-        "--example=beside_redb",
-    ]))
+    ["beside_redb", "through_store"]
+        .into_iter()
+        .try_for_each(|example| {
+            let args = [
+                "run",
+                "--release",
+                "--package=ringlab-db",
+                "--example",
+                example,
+            ];
+            process::run(checkout.cargo().args(args))
+        })
 }
 
 fn plan(checkout: &Checkout) -> Result<(), Failure> {

@@ -159,8 +159,7 @@ fn each_error_of_the_server_has_one_status() {
             Code::PreconditionFailed => 5,
             _ => 1,
         };
-        let is_retried =
-            code.is_transient() || matches!(code, Code::Timeout | Code::RequestTimeout);
+        let is_retried = code.is_transient();
         for line in CLIENTS {
             if !(is_retried && line.starts_with("watch")) {
                 assert_eq!(status(&workspace, line), Some(expected), "{line}: {code:?}");

@@ -54,6 +54,7 @@ impl Watch<'_> {
         let wait = WAIT_MAX.min(self.client.timeout / 2);
         let request = self.client.request(Method::POST, "/v1/watch").read_only();
         let request = request.json(&WatchRequest {
+            confirm: false,
             keys: vec![self.watched.clone()],
             wait_ms: Some(wait.as_millis() as u64),
         });

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use super::clock::{CLOCK_MAX, START};
+use super::clock::{CLOCK_MAX, Clock};
 use super::driver::Driver;
 use super::membership::check_size;
 use super::{Cluster, LastRoute};
@@ -83,25 +83,21 @@ impl ClusterBuilder {
         self
     }
 
-    /// Starts the [virtual clock](Cluster::now) at `time`, instead of on 1 January 2000. Set it if
-    /// your deadlines come from the system's clock, or they will be decades away.
+    /// Gives the cluster a virtual [clock](Cluster::now) instead of the system's. It starts at `time`, and
+    /// moves only in [`Cluster::advance`] and [`Cluster::set_time`].
     ///
     /// ```
     /// # use ringlab_core as ringlab;
-    /// use std::time::{Duration, SystemTime};
+    /// use std::time::{Duration, UNIX_EPOCH};
     /// use ringlab::{Cluster, kv::WriteOptions};
     ///
-    /// let now = SystemTime::now();
+    /// let start = UNIX_EPOCH + Duration::from_secs(1_800_000_000);
     /// let minute = Duration::from_secs(60);
-    /// let mut cluster = Cluster::builder().node("a").start_time(now).build()?;
-    /// cluster.put_with("session:7", "ada", WriteOptions::new().expires_at(now + minute))?;
-    /// cluster.advance(minute);
-    /// assert_eq!(cluster.get("session:7")?, None);
+    /// let mut cluster = Cluster::builder().node("a").start_time(start).build()?;
+    /// cluster.put_with("session:7", "ada", WriteOptions::new().ttl(minute))?;
+    /// assert_eq!(cluster.read("session:7")?.values[0].expires_at, Some(start + minute));
     /// # Ok::<(), ringlab::kv::Error>(())
     /// ```
-    ///
-    /// On `wasm32-unknown-unknown`, `SystemTime::now()` panics. Read JavaScript's clock there, with the
-    /// crate `js-sys`: `UNIX_EPOCH + Duration::from_millis(js_sys::Date::now() as u64)`.
     pub const fn start_time(mut self, time: SystemTime) -> Self {
         self.start_time = Some(time);
         self
@@ -114,17 +110,20 @@ impl ClusterBuilder {
     /// Fails if a node, a setting or the start time is invalid, a name is repeated, or no node can
     /// store keys.
     pub fn build(self) -> Result<Cluster> {
-        let start = self.start_time.map_or(Ok(START), since_1970)?;
+        let (clock, start) = match self.start_time {
+            Some(time) => (Clock::Virtual, since_1970(time)?),
+            None => Clock::of_system(),
+        };
         let settings = configure(&self.settings).map_err(explain)?;
         let ring = self.ring.build().map_err(ApiError::from)?;
         check_size(&ring)?;
-        Ok(Cluster::start(ring, settings, start))
+        Ok(Cluster::start(ring, settings, clock, start))
     }
 }
 
 impl Cluster {
     /// Starts the nodes of `ring` without records, at the time `start` since 1970.
-    pub(super) fn start(ring: HashRing, settings: Settings, start: Duration) -> Self {
+    pub(super) fn start(ring: HashRing, settings: Settings, clock: Clock, start: Duration) -> Self {
         let sizes = settings.quorum_config();
         let layout = Layout::settled(1, Arc::new(ring.ring().clone()), sizes);
         let mut cluster = Self {
@@ -141,6 +140,7 @@ impl Cluster {
             collector: Default::default(),
             lineage: Default::default(),
             changes: Default::default(),
+            clock,
             start,
         };
         cluster.driver.skip(start);

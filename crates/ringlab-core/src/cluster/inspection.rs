@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 
 use super::Cluster;
-use crate::kv::{Bytes, Code, Result};
+use crate::kv::{Bytes, Code, Result, unix_millis};
 use crate::ring::NodeId;
 use crate::ring::hash::token;
 use crate::ring::hash_ring::HashRing;
@@ -61,7 +61,7 @@ impl Cluster {
         let Some(node) = self.node(id) else {
             return Ok(());
         };
-        let now = self.unix_millis();
+        let now = unix_millis(self.now());
         for range in tokens.ranges() {
             let visited = node.storage().visit(range, &mut |key, record| {
                 let mut deadlines = record.values().map(|value| value.expires_at());

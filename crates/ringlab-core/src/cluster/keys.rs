@@ -7,7 +7,7 @@ use super::record::Record;
 use super::{Cluster, Route};
 use crate::kv::{
     Bytes, Code, Count, Entry, IncrementOptions, ListOptions, Page, ReadOptions, Result,
-    TouchOptions, Versions, WriteOptions, Written, system_time,
+    TouchOptions, Versions, WriteOptions, Written, system_time, unix_millis,
 };
 use crate::ring::NodeId;
 use crate::store::api::{
@@ -27,7 +27,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Fails like [`Self::read`], or with [`Code::Conflict`] if the key has siblings. Those arise
+    /// Fails like [`Self::read`], or with [`Code::Siblings`] if the key has siblings. Those arise
     /// only from writes with a context, and from quorums that need not overlap.
     pub fn get(&mut self, key: impl AsRef<[u8]>) -> Result<Option<Bytes>> {
         self.read_record(key.as_ref(), &ReadOptions::new())?.value()
@@ -43,13 +43,18 @@ impl Cluster {
         self.read_with(key, ReadOptions::new())
     }
 
-    /// Like [`Self::read`], with another R.
+    /// Like [`Self::read`], with another R or other [options](ReadOptions).
     ///
     /// # Errors
     ///
     /// Fails like [`Self::read`], or if R is out of range.
     pub fn read_with(&mut self, key: impl AsRef<[u8]>, options: ReadOptions) -> Result<Versions> {
-        self.read_record(key.as_ref(), &options)?.to_versions()
+        let key = key.as_ref();
+        if options.is_confirmed() {
+            options.into_operation(key)?;
+            return self.read_confirmed(key)?.to_versions();
+        }
+        self.read_record(key, &options)?.to_versions()
     }
 
     /// Stores a value in place of whatever the key holds.
@@ -152,8 +157,7 @@ impl Cluster {
         self.route.clear();
         let increment = options.into_increment(key.as_ref(), by)?;
         let update = self.run_update(Update::increments(vec![increment]))?;
-        let counted = update.into_counts().remove(0)?;
-        Ok(Count::new(counted.value, counted.expires_at))
+        Ok(update.into_counts().remove(0)?.into())
     }
 
     /// Makes a key's value expire after `ttl`, rounded up to whole seconds, without changing the value.
@@ -245,6 +249,9 @@ impl Cluster {
         let mut bytes = key.bytes().len();
         match request.command() {
             Command::Put { value, .. } => {
+                if request.ttl().is_some() || value.expires_at().is_some() {
+                    self.clock.check_lifetime()?;
+                }
                 bytes += envelope::decode(value.bytes()).map_or(0, |(_, bytes)| bytes.len());
             }
             Command::Delete { context, .. } => self.check_delete(&key, context)?,
@@ -280,7 +287,7 @@ impl Cluster {
         Presentation {
             deployment: DEPLOYMENT,
             merge: self.settings.merge,
-            unix_millis: self.unix_millis(),
+            unix_millis: unix_millis(self.now()),
         }
     }
 

@@ -53,6 +53,7 @@ impl Cluster {
     /// Fails if the node is invalid, its name is taken or the cluster has 64 nodes, and with
     /// [`Code::ChangeBlocked`] while a node is down. The cluster is then unchanged.
     pub fn add(&mut self, node: impl Into<Node>) -> Result<Moved> {
+        self.catch_up();
         let mut after = self.ring.clone();
         after.add(node.into()).map_err(|error| match error {
             RingError::NameTaken(_) => Code::Conflict.error(format!(
@@ -78,6 +79,7 @@ impl Cluster {
     /// only copy of a write, given the cluster's N and W. The cluster is then unchanged.
     pub fn remove(&mut self, name: &str) -> Result<Moved> {
         let id = self.id(name)?;
+        self.catch_up();
         let mut after = self.ring.clone();
         after.remove(name).map_err(ApiError::from)?;
         let mut request = MembershipChange::default();
@@ -105,6 +107,7 @@ impl Cluster {
     ///
     /// Fails if any name is unknown. No node has then crashed.
     pub fn crash_all(&mut self, names: &[&str]) -> Result<()> {
+        self.catch_up();
         let ids = names.iter().map(|name| self.id(name));
         for id in ids.collect::<ApiResult<Vec<_>>>()? {
             self.crashed

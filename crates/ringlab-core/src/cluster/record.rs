@@ -3,9 +3,10 @@
 
 use super::Cluster;
 use super::keys::DEPLOYMENT;
-use crate::kv::results::only_value;
+use crate::kv::conversions::only_value;
 use crate::kv::{Bytes, ReadOptions, Result, Versions, WriteOptions, Written};
 use crate::ring::hash::Token;
+use crate::store::Request;
 use crate::store::api::{self, Object, Operation, check_key};
 use crate::store::model::envelope;
 use crate::store::model::version::Siblings;
@@ -69,7 +70,7 @@ impl Record {
     pub(super) fn to_versions(&self) -> Result<Versions> {
         let objects = Object::decode_all(self.siblings.values())?;
         let Written { context, etag } = self.to_written();
-        Ok(Versions::new(objects, context, etag))
+        Ok(Versions::from_objects(objects, context, etag))
     }
 
     pub(super) fn to_written(&self) -> Written {
@@ -100,7 +101,15 @@ impl Cluster {
     /// Reads a key for a watch, which must never see an older state than it has seen before. This
     /// leaves [`Self::last_route`] as it is.
     pub fn read_watched(&mut self, key: &[u8]) -> Result<Record> {
-        let request = DEPLOYMENT.watch_request(key, self.placement.sizes)?;
+        self.read_unrouted(DEPLOYMENT.watch_request(key, self.placement.sizes)?)
+    }
+
+    /// Like [`Self::read_watched`], for a [confirmed](ReadOptions::confirmed) read.
+    pub fn read_confirmed(&mut self, key: &[u8]) -> Result<Record> {
+        self.read_unrouted(DEPLOYMENT.confirm_request(key, self.placement.sizes)?)
+    }
+
+    fn read_unrouted(&mut self, request: Request) -> Result<Record> {
         let token = request.command().key().token();
         let last = std::mem::take(&mut self.route);
         let siblings = self.request(request);

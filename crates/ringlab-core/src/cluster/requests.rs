@@ -15,6 +15,7 @@ use crate::time::Instant;
 impl Cluster {
     /// Carries out a request, and returns the key's record.
     pub(super) fn request(&mut self, request: Request) -> ApiResult<Siblings> {
+        self.catch_up();
         let mut client = Client::new(request, self.placement.sizes.r);
         loop {
             let nodes = self.driver.nodes();

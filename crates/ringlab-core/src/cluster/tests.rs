@@ -30,8 +30,13 @@ use crate::{Cluster, ClusterBuilder, Node};
 const SECOND: Duration = Duration::from_secs(1);
 const KEYS: usize = 200;
 
+/// Returns a builder whose clock is virtual.
+fn builder() -> ClusterBuilder {
+    Cluster::builder().start_time(UNIX_EPOCH + Duration::from_secs(946_684_800))
+}
+
 fn three() -> ClusterBuilder {
-    Cluster::builder().nodes(["a", "b", "c"])
+    builder().nodes(["a", "b", "c"])
 }
 
 fn keys() -> Vec<String> {
@@ -437,7 +442,7 @@ fn get_refuses_siblings_unless_the_last_writer_wins() {
         cluster.crash(&coordinator).unwrap();
         cluster.put_with("key", "4", stale).unwrap();
         match merge {
-            "siblings" => assert_fails(cluster.get("key"), Code::Conflict, "4 concurrent values"),
+            "siblings" => assert_fails(cluster.get("key"), Code::Siblings, "4 concurrent values"),
             _ => assert_eq!(cluster.get("key"), Ok(Some("4".into()))),
         }
     }

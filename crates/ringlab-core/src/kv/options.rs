@@ -1,21 +1,13 @@
-//! The options of reads, writes and listings. Their hidden methods pass them to the rules in
-//! [`api`](crate::store::api), for the stores in this crate and in `ringlab-db`.
+//! The options of reads, writes and listings.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
-
-use bytes::Bytes;
-
-use crate::store::api::{
-    ApiResult, Arguments, Increment, Listing, ListingArguments, Operation, Quorum, Touch, check_key,
-};
-use crate::store::model::pair::VALUE_BYTES_MAX;
-use crate::store::protocol::{Refusal, RequestKind};
+use std::time::{Duration, SystemTime};
 
 /// The options of a read.
 #[derive(Clone, Debug, Default)]
 #[must_use]
 pub struct ReadOptions {
-    r: Option<u32>,
+    pub(super) r: Option<u32>,
+    pub(super) is_confirmed: bool,
 }
 
 /// The options of a put or a delete. By default it replaces whatever the key holds, and a value
@@ -37,19 +29,18 @@ pub struct ReadOptions {
 #[derive(Clone, Debug, Default)]
 #[must_use]
 pub struct WriteOptions {
-    content_type: Option<String>,
-    ttl: Option<Duration>,
-    expires_at: Option<SystemTime>,
-    context: Option<String>,
-    condition: Option<Condition>,
-    r: Option<u32>,
-    w: Option<u32>,
+    pub(super) content_type: Option<String>,
+    pub(super) ttl: Option<Duration>,
+    pub(super) expires_at: Option<SystemTime>,
+    pub(super) context: Option<String>,
+    pub(super) condition: Option<Condition>,
+    pub(super) r: Option<u32>,
+    pub(super) w: Option<u32>,
 }
 
 /// What must be true of a key for a write to be stored. Otherwise the write fails with
 /// [`Code::PreconditionFailed`](super::Code::PreconditionFailed).
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Condition {
     /// The key has this [entity tag](super::Versions::etag).
     Matches(String),
@@ -80,28 +71,33 @@ pub enum Condition {
 /// assert_eq!(keys, ["user:3", "user:2", "user:1"]);
 /// # Ok::<(), ringlab::kv::Error>(())
 /// ```
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[must_use]
 pub struct ListOptions {
-    arguments: ListingArguments,
-    r: Option<u32>,
+    pub(super) prefix: Vec<u8>,
+    pub(super) start: Option<Vec<u8>>,
+    pub(super) end: Option<Vec<u8>>,
+    pub(super) is_reverse: bool,
+    pub(super) limit: Option<u32>,
+    pub(super) cursor: Option<String>,
+    pub(super) r: Option<u32>,
 }
 
 /// The options of an increment.
 #[derive(Clone, Debug, Default)]
 #[must_use]
 pub struct IncrementOptions {
-    ttl: Option<Duration>,
-    r: Option<u32>,
-    w: Option<u32>,
+    pub(super) ttl: Option<Duration>,
+    pub(super) r: Option<u32>,
+    pub(super) w: Option<u32>,
 }
 
 /// The options of a touch.
 #[derive(Clone, Debug, Default)]
 #[must_use]
 pub struct TouchOptions {
-    r: Option<u32>,
-    w: Option<u32>,
+    pub(super) r: Option<u32>,
+    pub(super) w: Option<u32>,
 }
 
 impl ReadOptions {
@@ -116,14 +112,25 @@ impl ReadOptions {
         self
     }
 
-    #[doc(hidden)]
-    pub fn into_operation(self, key: &[u8]) -> ApiResult<Operation> {
-        check_key(key)?;
-        Arguments::new(RequestKind::Get, key.to_vec(), self.quorum()?).validate()
+    /// Answers only once a quorum has the state that the read has found. A plain read can return a
+    /// failed write that has reached one replica, and is later lost.
+    ///
+    /// On Ringlab's nodes this repairs the replicas first, and on Valkey it waits for them.
+    pub const fn confirmed(mut self) -> Self {
+        self.is_confirmed = true;
+        self
     }
 
-    pub(crate) fn quorum(&self) -> ApiResult<Quorum> {
-        Quorum::new(self.r, None)
+    /// Returns what [`Self::r`] has set.
+    #[must_use]
+    pub const fn get_r(&self) -> Option<u32> {
+        self.r
+    }
+
+    /// Returns whether the read must be [confirmed](Self::confirmed). No cache may answer it then.
+    #[must_use]
+    pub const fn is_confirmed(&self) -> bool {
+        self.is_confirmed
     }
 }
 
@@ -146,11 +153,7 @@ impl WriteOptions {
     }
 
     /// Makes the value expire at `deadline`, instead of after a [`ttl`](Self::ttl). If that has
-    /// passed, the put acts like a delete.
-    ///
-    /// A [`Cluster`](crate::Cluster) compares it with its virtual clock, which by default starts in
-    /// the year 2000. Derive the deadline from [`Cluster::now`](crate::Cluster::now), or set the
-    /// [start time](crate::ClusterBuilder::start_time).
+    /// passed on the [store's clock](super::Store::now), the put acts like a delete.
     pub const fn expires_at(mut self, deadline: SystemTime) -> Self {
         self.expires_at = Some(deadline);
         self
@@ -183,30 +186,46 @@ impl WriteOptions {
         self
     }
 
-    /// Without a `value`, this is a delete.
-    #[doc(hidden)]
-    pub fn into_operation(self, key: &[u8], value: Option<&[u8]>) -> ApiResult<Operation> {
-        // The sizes are checked before anything is copied.
-        check_key(key)?;
-        if let Some(value) = value.filter(|value| value.len() > VALUE_BYTES_MAX) {
-            let bytes = value.len() as u64;
-            let limit = VALUE_BYTES_MAX as u64;
-            return Err(Refusal::ValueTooLarge { bytes, limit }.into());
-        }
-        let kind = value.map_or(RequestKind::Delete, |_| RequestKind::Put);
-        let mut arguments = Arguments::new(kind, key.to_vec(), Quorum::new(self.r, self.w)?);
-        arguments.value = value.map(Bytes::copy_from_slice);
-        arguments.content_type = self.content_type;
-        arguments.ttl = self.ttl.map(whole_seconds);
-        arguments.expires_at_ms = self.expires_at.map(unix_millis);
-        arguments.context = self.context;
-        match self.condition {
-            Some(Condition::Matches(etag)) => arguments.if_match = Some(etag),
-            Some(Condition::Exists) => arguments.if_match = Some("*".to_owned()),
-            Some(Condition::Absent) => arguments.if_none_match = Some("*".to_owned()),
-            None => {}
-        }
-        arguments.validate()
+    /// Returns what [`Self::content_type`] has set.
+    #[must_use]
+    pub fn get_content_type(&self) -> Option<&str> {
+        self.content_type.as_deref()
+    }
+
+    /// Returns what [`Self::ttl`] has set.
+    #[must_use]
+    pub const fn get_ttl(&self) -> Option<Duration> {
+        self.ttl
+    }
+
+    /// Returns what [`Self::expires_at`] has set.
+    #[must_use]
+    pub const fn get_expires_at(&self) -> Option<SystemTime> {
+        self.expires_at
+    }
+
+    /// Returns what [`Self::context`] has set.
+    #[must_use]
+    pub fn get_context(&self) -> Option<&str> {
+        self.context.as_deref()
+    }
+
+    /// Returns what [`Self::condition`] has set.
+    #[must_use]
+    pub const fn get_condition(&self) -> Option<&Condition> {
+        self.condition.as_ref()
+    }
+
+    /// Returns what [`Self::r`] has set.
+    #[must_use]
+    pub const fn get_r(&self) -> Option<u32> {
+        self.r
+    }
+
+    /// Returns what [`Self::w`] has set.
+    #[must_use]
+    pub const fn get_w(&self) -> Option<u32> {
+        self.w
     }
 }
 
@@ -218,38 +237,39 @@ impl ListOptions {
 
     /// Selects the keys that start with `prefix`.
     pub fn prefix(mut self, prefix: impl AsRef<[u8]>) -> Self {
-        self.arguments.prefix = prefix.as_ref().to_vec();
+        self.prefix = prefix.as_ref().to_vec();
         self
     }
 
     /// Selects the keys from `start` on, inclusive.
     pub fn start(mut self, start: impl AsRef<[u8]>) -> Self {
-        self.arguments.bounds.start = Some(start.as_ref().to_vec());
+        self.start = Some(start.as_ref().to_vec());
         self
     }
 
     /// Selects the keys below `end`, in either direction.
     pub fn end(mut self, end: impl AsRef<[u8]>) -> Self {
-        self.arguments.bounds.end = Some(end.as_ref().to_vec());
+        self.end = Some(end.as_ref().to_vec());
         self
     }
 
     /// Begins with the highest key.
     pub const fn reverse(mut self) -> Self {
-        self.arguments.bounds.reverse = true;
+        self.is_reverse = true;
         self
     }
 
-    /// Sets the maximum number of keys on the page, from 1 to 10,000.
+    /// Sets the maximum number of keys on the page, from 1 to 10,000. For
+    /// [`entries`](super::Store::entries) and a live list, it is the total, and may be larger.
     pub const fn limit(mut self, limit: u32) -> Self {
-        self.arguments.limit = Some(limit);
+        self.limit = Some(limit);
         self
     }
 
     /// Continues after the page that had this [cursor](super::Page::cursor). Repeat that page's
     /// other options.
     pub fn cursor(mut self, cursor: impl Into<String>) -> Self {
-        self.arguments.cursor = Some(cursor.into());
+        self.cursor = Some(cursor.into());
         self
     }
 
@@ -259,26 +279,61 @@ impl ListOptions {
         self
     }
 
-    /// Starts a page in byte order, with values.
-    #[doc(hidden)]
-    pub fn into_listing(self) -> ApiResult<Listing> {
-        Listing::new(ListingArguments {
-            ordered: true,
-            values: true,
-            quorum: Quorum::new(self.r, None)?,
-            ..self.arguments
-        })
+    /// Returns what [`Self::prefix`] has set.
+    #[must_use]
+    pub fn get_prefix(&self) -> &[u8] {
+        &self.prefix
     }
 
-    /// Starts the largest page of keys alone, in byte order only if the store has it.
-    #[doc(hidden)]
-    pub fn key_listing(prefix: &[u8], cursor: Option<String>) -> ApiResult<Listing> {
-        Listing::new(ListingArguments {
-            prefix: prefix.to_vec(),
-            cursor,
-            limit: Some(*Listing::LIMITS.end()),
-            ..ListingArguments::default()
-        })
+    /// Returns what [`Self::start`] has set.
+    #[must_use]
+    pub fn get_start(&self) -> Option<&[u8]> {
+        self.start.as_deref()
+    }
+
+    /// Returns what [`Self::end`] has set.
+    #[must_use]
+    pub fn get_end(&self) -> Option<&[u8]> {
+        self.end.as_deref()
+    }
+
+    /// Returns whether the listing begins with the highest key.
+    #[must_use]
+    pub const fn is_reverse(&self) -> bool {
+        self.is_reverse
+    }
+
+    /// Returns what [`Self::limit`] has set.
+    #[must_use]
+    pub const fn get_limit(&self) -> Option<u32> {
+        self.limit
+    }
+
+    /// Returns what [`Self::cursor`] has set.
+    #[must_use]
+    pub fn get_cursor(&self) -> Option<&str> {
+        self.cursor.as_deref()
+    }
+
+    /// Returns what [`Self::r`] has set.
+    #[must_use]
+    pub const fn get_r(&self) -> Option<u32> {
+        self.r
+    }
+
+    /// Returns whether `key` has the prefix, and lies between the start and the end.
+    #[must_use]
+    pub fn contains(&self, key: &[u8]) -> bool {
+        key.starts_with(&self.prefix)
+            && self.get_start().is_none_or(|start| start <= key)
+            && self.get_end().is_none_or(|end| key < end)
+    }
+}
+
+/// Selects the keys with this prefix.
+impl<P: AsRef<[u8]> + ?Sized> From<&P> for ListOptions {
+    fn from(prefix: &P) -> Self {
+        Self::new().prefix(prefix)
     }
 }
 
@@ -307,11 +362,22 @@ impl IncrementOptions {
         self
     }
 
-    #[doc(hidden)]
-    pub fn into_increment(self, key: &[u8], by: i64) -> ApiResult<Increment> {
-        check_key(key)?;
-        let ttl = self.ttl.map(whole_seconds);
-        Increment::new(key.to_vec(), Some(by), ttl, Quorum::new(self.r, self.w)?)
+    /// Returns what [`Self::ttl`] has set.
+    #[must_use]
+    pub const fn get_ttl(&self) -> Option<Duration> {
+        self.ttl
+    }
+
+    /// Returns what [`Self::r`] has set.
+    #[must_use]
+    pub const fn get_r(&self) -> Option<u32> {
+        self.r
+    }
+
+    /// Returns what [`Self::w`] has set.
+    #[must_use]
+    pub const fn get_w(&self) -> Option<u32> {
+        self.w
     }
 }
 
@@ -333,23 +399,15 @@ impl TouchOptions {
         self
     }
 
-    #[doc(hidden)]
-    pub fn into_touch(self, key: &[u8], ttl: Duration) -> ApiResult<Touch> {
-        check_key(key)?;
-        Touch::new(
-            key.to_vec(),
-            whole_seconds(ttl),
-            Quorum::new(self.r, self.w)?,
-        )
+    /// Returns what [`Self::r`] has set.
+    #[must_use]
+    pub const fn get_r(&self) -> Option<u32> {
+        self.r
     }
-}
 
-fn whole_seconds(duration: Duration) -> u64 {
-    let fraction = u64::from(duration.subsec_nanos() > 0);
-    duration.as_secs().saturating_add(fraction)
-}
-
-fn unix_millis(time: SystemTime) -> u64 {
-    let elapsed = time.duration_since(UNIX_EPOCH).unwrap_or_default();
-    elapsed.as_millis().try_into().unwrap_or(u64::MAX)
+    /// Returns what [`Self::w`] has set.
+    #[must_use]
+    pub const fn get_w(&self) -> Option<u32> {
+        self.w
+    }
 }

@@ -1,12 +1,11 @@
 //! The results of reads, writes and listings.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::SystemTime;
 
 use bytes::Bytes;
 
-use super::{Code, Condition, Result};
-use crate::store::api::{self, Listing, Object, Reply};
-use crate::store::model::version::Siblings;
+use super::{Code, Condition, Error, Result};
+use crate::limits::MISSING_STATE;
 
 /// Everything that a key holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,7 +29,7 @@ pub struct Value {
     pub bytes: Bytes,
     /// `application/octet-stream` if the writer gave none.
     pub content_type: String,
-    /// When the value expires, if it does. A `Cluster` has its [own clock](crate::Cluster::now).
+    /// When the value expires, if it does, by the [store's clock](super::Store::now).
     pub expires_at: Option<SystemTime>,
 }
 
@@ -71,25 +70,26 @@ pub struct Entry {
 pub struct Count {
     /// The counter's new value.
     pub value: i64,
-    /// When the counter expires, if it does. A `Cluster` has its [own clock](crate::Cluster::now).
+    /// When the counter expires, if it does, by the [store's clock](super::Store::now).
     pub expires_at: Option<SystemTime>,
 }
 
-impl Count {
-    #[doc(hidden)]
-    #[must_use]
-    pub fn new(value: i64, expires_at_ms: Option<u64>) -> Self {
-        let expires_at = expires_at_ms.and_then(system_time);
-        Self { value, expires_at }
-    }
-}
-
 impl Versions {
+    /// Creates the result of a read, for an implementation of [`Store`](super::Store).
+    #[must_use]
+    pub const fn new(values: Vec<Value>, context: String, etag: Option<String>) -> Self {
+        Self {
+            values,
+            context,
+            etag,
+        }
+    }
+
     /// Returns the key's only value, or `None` if it is missing.
     ///
     /// # Errors
     ///
-    /// Fails with [`Code::Conflict`] if the key has siblings.
+    /// Fails with [`Code::Siblings`] if the key has siblings.
     pub fn value(&self) -> Result<Option<Bytes>> {
         check_no_siblings(self.values.len())?;
         Ok(self.values.first().map(|value| value.bytes.clone()))
@@ -103,68 +103,62 @@ impl Versions {
             .map_or(Condition::Absent, Condition::Matches)
     }
 
-    pub(crate) fn new(objects: Vec<Object>, context: Option<String>, etag: Option<String>) -> Self {
-        let value = |object: Object| Value {
-            content_type: object.content_type_or_default().to_owned(),
-            expires_at: object.expires_at.and_then(system_time),
-            bytes: object.bytes,
-        };
+    /// Returns the text that names this state to [`Store::changed`](super::Store::changed): the entity
+    /// tag, or `none` if the key is missing.
+    #[must_use]
+    pub fn state(&self) -> &str {
+        self.etag.as_deref().unwrap_or(MISSING_STATE)
+    }
+}
+
+impl Value {
+    /// Creates a value, for an implementation of [`Store`](super::Store).
+    pub fn new(
+        bytes: impl Into<Bytes>,
+        content_type: impl Into<String>,
+        expires_at: Option<SystemTime>,
+    ) -> Self {
         Self {
-            values: objects.into_iter().map(value).collect(),
-            context: context.unwrap_or_default(),
-            etag,
+            bytes: bytes.into(),
+            content_type: content_type.into(),
+            expires_at,
         }
     }
 }
 
-#[doc(hidden)]
-impl From<Reply> for Versions {
-    fn from(reply: Reply) -> Self {
-        Self::new(reply.objects, reply.context, reply.etag)
-    }
-}
-
-#[doc(hidden)]
-impl From<Reply> for Written {
-    fn from(Reply { context, etag, .. }: Reply) -> Self {
+impl Written {
+    /// Creates the result of a write, for an implementation of [`Store`](super::Store).
+    #[must_use]
+    pub const fn new(context: Option<String>, etag: Option<String>) -> Self {
         Self { context, etag }
     }
 }
 
-#[doc(hidden)]
-impl From<Listing> for Page {
-    fn from(listing: Listing) -> Self {
-        let (entries, cursor) = listing.finish();
-        Self::new(entries, cursor)
-    }
-}
-
 impl Page {
-    #[doc(hidden)]
+    /// Creates a page, for an implementation of [`Store`](super::Store).
     #[must_use]
-    pub fn new(entries: Vec<api::Entry>, cursor: Option<String>) -> Self {
-        let entry = |entry: api::Entry| Entry {
-            key: entry.key.into(),
-            versions: Versions::new(entry.objects, entry.context, entry.etag),
-        };
-        let entries = entries.into_iter().map(entry).collect();
+    pub const fn new(entries: Vec<Entry>, cursor: Option<String>) -> Self {
         Self { entries, cursor }
     }
 }
 
-/// Returns the only value in `record`, or `None` if the key is missing. This is quicker than
-/// [`Versions::value`], because building a [`Versions`] also encodes a context and an entity tag.
-///
-/// # Errors
-///
-/// Fails if the record has siblings, or a later release wrote it.
-pub fn only_value(record: &Siblings) -> Result<Option<Bytes>> {
-    let mut objects = Object::decode_all(record.values())?;
-    check_no_siblings(objects.len())?;
-    Ok(objects.pop().map(|object| object.bytes))
+impl Entry {
+    /// Creates an entry, for an implementation of [`Store`](super::Store).
+    pub fn new(key: impl Into<Bytes>, versions: Versions) -> Self {
+        let key = key.into();
+        Self { key, versions }
+    }
 }
 
-fn check_no_siblings(values: usize) -> Result<()> {
+impl Count {
+    /// Creates the result of an increment, for an implementation of [`Store`](super::Store).
+    #[must_use]
+    pub const fn new(value: i64, expires_at: Option<SystemTime>) -> Self {
+        Self { value, expires_at }
+    }
+}
+
+pub(super) fn check_no_siblings(values: usize) -> Result<()> {
     if values <= 1 {
         return Ok(());
     }
@@ -172,11 +166,5 @@ fn check_no_siblings(values: usize) -> Result<()> {
         "the key has {values} concurrent values (siblings); get them with `read`, merge them, \
          and put the result with that read's context"
     );
-    Err(Code::Conflict.error(message).into())
-}
-
-/// Converts a deadline, for the stores in this crate and in `ringlab-db`.
-#[must_use]
-pub fn system_time(unix_millis: u64) -> Option<SystemTime> {
-    UNIX_EPOCH.checked_add(Duration::from_millis(unix_millis))
+    Err(Error::new(Code::Siblings, message))
 }

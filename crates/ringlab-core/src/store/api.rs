@@ -47,12 +47,12 @@ mod watch;
 
 pub use self::deployment::Deployment;
 pub(crate) use self::deployment::leaves_siblings;
-pub use self::error::{ApiError, ApiResult, Code};
+pub use self::error::{ApiError, ApiResult};
 pub use self::increment::{Counted, Increment};
 pub use self::listing::{Bounds, Content, Entry, Listing, ListingArguments, Order, Page, Scan};
 pub use self::object::Object;
 pub(crate) use self::operation::check_key;
-pub use self::operation::{Arguments, KEY_BYTES_MAX, Operation, Quorum, TTL_SECONDS, Write};
+pub use self::operation::{Arguments, Operation, Quorum, TTL_SECONDS, Write};
 pub use self::ordered::{IndexRequest, IndexSlice, OrderedPlan};
 pub use self::precondition::{Conditions, Evaluation, Precondition};
 pub(crate) use self::refusals::STOP_BEFORE_FORCE;
@@ -68,6 +68,8 @@ pub use self::touch::Touch;
 pub use self::update::{Change, Update};
 pub use self::update_queue::UpdateQueues;
 pub use self::watch::Watch;
+pub(crate) use crate::code::Code;
+pub use crate::limits::KEY_BYTES_MAX;
 
 #[cfg(test)]
 mod tests;

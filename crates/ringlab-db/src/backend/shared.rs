@@ -96,6 +96,10 @@ impl Backend for Shared {
         self.store.read_monotonic(key)
     }
 
+    fn read_confirmed<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<Versions>> {
+        self.store.read_confirmed(key)
+    }
+
     fn read_state<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<KeyState>> {
         self.store.read_state(key)
     }

@@ -36,6 +36,15 @@ impl Backend for Cluster {
         })
     }
 
+    fn read_confirmed<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<Versions>> {
+        Box::pin(async move {
+            let sizes = self.state().layout.placement().sizes;
+            let request = self.deployment().confirm_request(key, sizes)?;
+            let record = self.execute(request).await?;
+            self.deployment().versions(key, &record)
+        })
+    }
+
     fn follow_writes<'a>(&'a self, report: WriteReport<'a>) -> BoxFuture<'a, ()> {
         Box::pin(self.follow_members(report))
     }

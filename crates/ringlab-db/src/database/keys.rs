@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
 use ringlab_core::internal::api::{Deployment, Listing, Operation, Quorum, Reply};
-use ringlab_core::internal::kv::{only_value, system_time};
+use ringlab_core::internal::kv::only_value;
 use ringlab_core::kv::{
-    self, Bytes, IncrementOptions, ListOptions, Page, ReadOptions, TouchOptions, Versions,
-    WriteOptions, Written,
+    self, Bytes, IncrementOptions, ListOptions, Outcome, Page, ReadOptions, Store, TouchOptions,
+    Versions, WriteOptions, Written, system_time,
 };
 use ringlab_core::store::model::version::Siblings;
 
@@ -21,7 +21,7 @@ impl Database {
     ///
     /// # Errors
     ///
-    /// Fails like [`Self::read`], or with [`Conflict`](kv::Code::Conflict) if the key has siblings. Those arise
+    /// Fails like [`Self::read`], or with [`Siblings`](kv::Code::Siblings) if the key has siblings. Those arise
     /// only from writes with a context, and from quorums that need not overlap.
     pub async fn get(&self, key: impl AsRef<[u8]>) -> kv::Result<Option<Bytes>> {
         let key = key.as_ref();
@@ -30,7 +30,7 @@ impl Database {
             return only_value(&record);
         }
         let operation = ReadOptions::new().into_operation(key)?;
-        Versions::from(self.execute(operation).await?).value()
+        Versions::from(self.send(operation).await?).value()
     }
 
     /// Returns all of a key's values with their metadata, and what a later write needs to replace
@@ -43,7 +43,7 @@ impl Database {
         self.read_with(key, ReadOptions::new()).await
     }
 
-    /// Like [`Self::read`], with another R.
+    /// Like [`Self::read`], with another R or other [options](ReadOptions).
     ///
     /// # Errors
     ///
@@ -53,14 +53,20 @@ impl Database {
         key: impl AsRef<[u8]>,
         options: ReadOptions,
     ) -> kv::Result<Versions> {
+        let is_confirmed = options.is_confirmed();
         let operation = options.into_operation(key.as_ref())?;
+        if is_confirmed {
+            let read =
+                |open: Arc<Open>| async move { open.backend.read_confirmed(operation.key()).await };
+            return Ok(Reply::from(self.state.call(false, read).await?).into());
+        }
         self.state.pacing.before_get().await;
         if let Operation::Read(key, quorum) = &operation
             && let Some((record, deployment)) = self.read_directly(key, *quorum)
         {
             return Ok(Reply::from(deployment.versions(key, &record)?).into());
         }
-        Ok(self.execute(operation).await?.into())
+        Ok(self.send(operation).await?.into())
     }
 
     /// Reads a record on this thread. Returns `None` instead of waiting for a node or failing.
@@ -93,8 +99,7 @@ impl Database {
         value: impl AsRef<[u8]>,
         options: WriteOptions,
     ) -> kv::Result<Written> {
-        let operation = options.into_operation(key.as_ref(), Some(value.as_ref()))?;
-        Ok(self.execute(operation).await?.into())
+        Store::put_with(self, key.as_ref(), value.as_ref(), options).await
     }
 
     /// Deletes a key. It is no error if the key is missing.
@@ -116,8 +121,7 @@ impl Database {
         key: impl AsRef<[u8]>,
         options: WriteOptions,
     ) -> kv::Result<Written> {
-        let operation = options.into_operation(key.as_ref(), None)?;
-        Ok(self.execute(operation).await?.into())
+        Store::delete_with(self, key.as_ref(), options).await
     }
 
     /// Returns all keys that start with `prefix`, in byte order. This is no snapshot, but every key
@@ -175,10 +179,7 @@ impl Database {
         by: i64,
         options: IncrementOptions,
     ) -> kv::Result<kv::Count> {
-        let increment = options.into_increment(key.as_ref(), by)?;
-        let count = |open: Arc<Open>| async move { open.shared.increment(increment).await };
-        let counted = self.state.call(true, count).await?;
-        Ok(kv::Count::new(counted.value, counted.expires_at))
+        Store::increment_with(self, key.as_ref(), by, options).await
     }
 
     /// Makes a key's value expire after `ttl`, rounded up to whole seconds, without changing the value.
@@ -207,13 +208,31 @@ impl Database {
         ttl: Duration,
         options: TouchOptions,
     ) -> kv::Result<Option<SystemTime>> {
-        let touch = options.into_touch(key.as_ref(), ttl)?;
-        let renew = |open: Arc<Open>| async move { open.shared.touch(touch).await };
-        let deadline = self.state.call(true, renew).await?;
-        Ok(deadline.and_then(system_time))
+        Store::touch_with(self, key.as_ref(), ttl, options).await
     }
 
-    async fn execute(&self, operation: Operation) -> kv::Result<Reply> {
+    pub(super) async fn run(&self, operation: kv::Operation) -> kv::Result<Outcome> {
+        let write = match operation {
+            kv::Operation::Get { key, options } => {
+                return self.read_with(key, options).await.map(Outcome::Read);
+            }
+            kv::Operation::Increment { key, by, options } => {
+                let increment = options.into_increment(&key, by)?;
+                let count = |open: Arc<Open>| async move { open.shared.increment(increment).await };
+                return Ok(Outcome::Counted(self.state.call(true, count).await?.into()));
+            }
+            kv::Operation::Touch { key, ttl, options } => {
+                let touch = options.into_touch(&key, ttl)?;
+                let renew = |open: Arc<Open>| async move { open.shared.touch(touch).await };
+                let deadline = self.state.call(true, renew).await?;
+                return Ok(Outcome::Touched(deadline.and_then(system_time)));
+            }
+            write => write.into_plain()?,
+        };
+        Ok(Outcome::Written(self.send(write).await?.into()))
+    }
+
+    async fn send(&self, operation: Operation) -> kv::Result<Reply> {
         let is_write = matches!(operation, Operation::Write(_));
         let execute = |open: Arc<Open>| async move {
             open.scheduler.note_single_request(Instant::now());

@@ -30,7 +30,8 @@ pub struct Watcher {
 
 /// # Watches
 impl Database {
-    /// Starts to follow a key.
+    /// Starts to follow a key. For a stream that outlasts failures, call
+    /// [`Store::watch(&db, key)`](kv::Store::watch).
     ///
     /// ```
     /// # #[tokio::main] async fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -50,13 +51,18 @@ impl Database {
     /// Fails if the key is invalid, the database is closed, or it has
     /// [too many](crate::Config::watches_max) watchers.
     pub fn watch(&self, key: impl AsRef<[u8]>) -> kv::Result<Watcher> {
-        let watch = Watch::new(key.as_ref().to_vec(), None)?;
+        self.watch_after(key.as_ref(), None)
+    }
+
+    /// Starts to follow a key whose state `after` the caller already has.
+    pub(super) fn watch_after(&self, key: &[u8], after: Option<&str>) -> kv::Result<Watcher> {
+        let watch = Watch::new(key.to_vec(), after)?;
         let subscription = self.state.enter()?.watches.subscribe(watch.key());
         Ok(Watcher {
             state: self.state.clone(),
             watch,
             subscription: subscription?,
-            read_at: Some(Instant::now()),
+            read_at: after.is_none().then(Instant::now),
         })
     }
 }

@@ -225,7 +225,7 @@ async fn a_failed_export_says_that_its_backup_is_incomplete() {
     );
     db.close().await;
     let error = db.export(io::sink()).await.unwrap_err();
-    assert_eq!(error.code(), Some(Code::Unavailable));
+    assert_eq!(error.code(), Some(Code::Closed));
 }
 
 #[tokio::test]

@@ -3,7 +3,7 @@
 
 mod backup;
 mod config;
-mod update;
+mod store;
 
 use ringlab_db::{Config, Database};
 use tempfile::TempDir;

@@ -10,7 +10,7 @@ use ringlab_client::{Batch, BatchResults, OperationKind, OperationResult};
 use ringlab_core::internal::api::{Arguments, Operation, Quorum, Reply, Written};
 use ringlab_core::internal::batch::{BYTES_MAX, OPERATIONS_MAX, ResponseSize};
 use ringlab_core::internal::protocol::RequestKind;
-use ringlab_db::internal::backend::{Scheduler, Shard, largest_value, run_by_shard};
+use ringlab_db::internal::backend::{Scheduler, Shard, run_by_shard};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use tokio::time::Instant;
@@ -161,7 +161,7 @@ impl Run<'_> {
             Err(error) => return operations.iter().map(|_| Err(error.clone())).collect(),
         };
         let keys: Vec<&[u8]> = operations.iter().map(|operation| operation.key()).collect();
-        let per_slot = self.operations_per_slot(&operations);
+        let per_slot = self.app.backend.operations_per_slot(&operations);
         let execute = |indexes: Vec<usize>| {
             self.execute_group(indexes.into_iter().map(|index| operations[index]).collect())
         };
@@ -169,19 +169,6 @@ impl Run<'_> {
         scheduler
             .run(shard, &keys, per_slot, Some(deadline), execute)
             .await
-    }
-
-    /// Returns how many of `operations` count as one towards the scheduler's concurrency limit. This is
-    /// 1 if any is a read, because each read goes to its coordinator as a separate request.
-    fn operations_per_slot(&self, operations: &[&Operation]) -> usize {
-        let writes = operations.iter().map(|operation| match operation {
-            Operation::Write(write) => Some(write),
-            Operation::Read(..) => None,
-        });
-        let writes: Option<Vec<_>> = writes.collect();
-        writes.map_or(1, |writes| {
-            self.app.backend.writes_per_slot(largest_value(writes))
-        })
     }
 
     /// Runs operations on distinct keys concurrently, and returns their results in order.

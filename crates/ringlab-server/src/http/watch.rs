@@ -42,6 +42,7 @@ struct Poll<'a> {
     app: &'a App,
     permission: Permission,
     watches: &'a [Watch],
+    must_confirm: bool,
     changes: Vec<KeyChange>,
     size: ResponseSize,
     reservation: Reservation,
@@ -67,13 +68,14 @@ async fn watch_keys(State(app): AppState, request: Request) -> HttpResult<Respon
         .read_reserved(user, body, BODY_BYTES_MAX)
         .await?;
     let body_bytes = body.len();
-    let (watches, wait) = parse(body)?;
+    let (watches, wait, must_confirm) = parse(body)?;
     let _memory = reserve_keys(&app, user.permission, body_bytes, watches.len())?;
     drop(upload);
     let mut poll = Poll {
         app: &app,
         permission: user.permission,
         watches: &watches,
+        must_confirm,
         changes: Vec::new(),
         size: ResponseSize::default(),
         reservation: app.buffers.reserve_for(user, 0)?,
@@ -87,7 +89,8 @@ async fn watch_keys(State(app): AppState, request: Request) -> HttpResult<Respon
     Ok(json_response(StatusCode::OK, poll.reservation.attach(body)))
 }
 
-fn parse(body: Vec<u8>) -> ApiResult<(Vec<Watch>, Duration)> {
+/// Returns the keys, how long to wait, and whether to confirm their states.
+fn parse(body: Vec<u8>) -> ApiResult<(Vec<Watch>, Duration, bool)> {
     let request: WatchRequest = from_json(&body, "watch")?;
     if request.keys.len() > Watch::KEYS_MAX {
         return Err(Code::TooLarge.error(format!(
@@ -99,7 +102,13 @@ fn parse(body: Vec<u8>) -> ApiResult<(Vec<Watch>, Duration)> {
     let keys = request.keys.iter();
     let watches = keys.map(|json| Watch::new(unescape(&json.key)?, json.after.as_deref()));
     let watches = watches.collect::<ApiResult<_>>()?;
-    Ok((watches, Watch::wait(request.wait_ms)?))
+    let wait = Watch::wait(request.wait_ms)?;
+    if request.confirm && !wait.is_zero() {
+        return Err(
+            Code::BadRequest.error("a watch with `confirm` does not wait; set `wait_ms` to 0")
+        );
+    }
+    Ok((watches, wait, request.confirm))
 }
 
 /// Charges a request's keys to the budget of watches, which other requests do not depend on.
@@ -175,13 +184,16 @@ impl Poll<'_> {
         let _slot = limits
             .wait_on_shard_if(self.permission, reads, watch.key())
             .await?;
-        if checked_first && !watch.is_first() {
+        if checked_first && !self.must_confirm && !watch.is_first() {
             let state = watches.read_state(backend, watch.key()).await?;
             if watch.has_seen(state.versions.state()) {
                 return Ok(None);
             }
         }
-        let versions = watches.read(backend, watch.key()).await?;
+        let versions = match self.must_confirm {
+            true => watches.read_confirmed(backend, watch.key()).await?,
+            false => watches.read(backend, watch.key()).await?,
+        };
         Ok(Some(versions).filter(|versions| !watch.has_seen(versions.state())))
     }
 

@@ -53,7 +53,7 @@ fn a_directory_passes_between_a_database_and_a_server_but_is_never_shared() {
         assert_eq!(db.list("").await.unwrap(), ["a", "b"]);
         let errors = [clone.get("a").await.err(), watcher.next().await.err()];
         for error in errors.map(Option::unwrap) {
-            assert_eq!(error.code(), Code::Unavailable);
+            assert_eq!(error.code(), Code::Closed);
             assert!(error.to_string().contains("closed"), "{error}");
         }
         clone.close().await;
@@ -250,7 +250,7 @@ fn a_watcher_sees_puts_deletes_expiry_and_the_close() {
         let waiting = tokio::spawn(async move { watcher.next().await });
         db.close().await;
         let error = waiting.await.unwrap().unwrap_err();
-        assert_eq!(error.code(), Code::Unavailable);
+        assert_eq!(error.code(), Code::Closed);
     };
     let runtime = Runtime::new().unwrap();
     runtime.block_on(async { timeout(TIMEOUT, watching).await.unwrap() });

@@ -36,6 +36,32 @@ fn a_client_that_disconnects_frees_its_watch() {
 }
 
 #[test]
+fn a_confirmation_needs_the_replicas_of_a_write() {
+    let mut server = TestServer::with(3, |config| {
+        config.settings = [("r", "1"), ("w", "3")]
+            .map(|(name, size)| (name.into(), size.into()))
+            .into();
+    });
+    let written = server.put("a", "1").assert(204);
+    let keys = json!([{"key": "a", "after": written.header("etag")}]);
+    let changes = |server: &TestServer, confirm| {
+        let request = json!({"keys": keys, "wait_ms": 0, "confirm": confirm});
+        server.post("/v1/watch", &request).assert(200).json()["changes"].take()
+    };
+    assert_eq!(changes(&server, true), json!([]));
+    server
+        .post("/v1/watch", &json!({"keys": keys, "confirm": true}))
+        .assert(400);
+
+    server.restart_without(&[2]);
+    server.wait_for(|| changes(&server, false) == json!([]));
+    assert_eq!(
+        changes(&server, true)[0]["error"]["code"],
+        "quorum_unreachable"
+    );
+}
+
+#[test]
 fn shutdown_ends_a_watch_without_changes() {
     let mut server = TestServer::with(1, |config| config.watches_max = 1);
     let watch = occupy(&server);

@@ -4,10 +4,9 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use ringlab_core::internal::api::{self, ApiResult, Listing, Precondition, Quorum, Reply, Write};
-use ringlab_core::internal::kv::system_time;
 use ringlab_core::kv::{
-    Code, Count, IncrementOptions, ListOptions, Page, ReadOptions, Result, Store, TouchOptions,
-    Versions, WriteOptions, Written,
+    self, Code, Count, IncrementOptions, ListOptions, Outcome, Page, Result, Session, Store,
+    TouchOptions, Versions, system_time,
 };
 use ringlab_core::store::ApiError;
 
@@ -19,17 +18,19 @@ use crate::lab::test_run::Success;
 /// A client of a simulated cluster. Its methods are those of [`Store`].
 ///
 /// It sends each request once, so the application sees every failure. A connection that is refused or
-/// [breaks](crate::FaultKind::Disconnect) gives [`Code::Unavailable`].
+/// [breaks](crate::FaultKind::Disconnect) gives [`Code::Network`].
 #[derive(Clone, Debug)]
 pub struct Client {
     sim: Simulation,
     name: Arc<str>,
+    session: Session,
 }
 
 impl Client {
     pub(super) fn new(sim: Simulation, name: &str) -> Self {
         let name = name.into();
-        Self { sim, name }
+        let session = Session::new();
+        Self { sim, name, session }
     }
 
     async fn call(&self, operation: ApiResult<Operation>) -> Result<Success> {
@@ -62,81 +63,97 @@ impl Client {
             other => unreachable!("an operation on a key gave {other:?}"),
         }
     }
-}
 
-impl Store for Client {
-    async fn read_with(
+    /// Makes one long poll, which waits for the server's default time unless it is given another.
+    async fn poll(
         &self,
-        key: impl AsRef<[u8]> + Send,
-        options: ReadOptions,
-    ) -> Result<Versions> {
-        let operation = options.into_operation(key.as_ref());
-        Ok(self.reply(operation.map(encode)).await?.into())
-    }
-
-    async fn put_with(
-        &self,
-        key: impl AsRef<[u8]> + Send,
-        value: impl AsRef<[u8]> + Send,
-        options: WriteOptions,
-    ) -> Result<Written> {
-        let operation = options.into_operation(key.as_ref(), Some(value.as_ref()));
-        Ok(self.reply(operation.map(encode)).await?.into())
-    }
-
-    async fn delete_with(
-        &self,
-        key: impl AsRef<[u8]> + Send,
-        options: WriteOptions,
-    ) -> Result<Written> {
-        let operation = options.into_operation(key.as_ref(), None);
-        Ok(self.reply(operation.map(encode)).await?.into())
-    }
-
-    async fn list_page(&self, options: ListOptions) -> Result<Page> {
-        match self
-            .call(options.into_listing().map(encode_listing))
-            .await?
-        {
-            Success::Page(entries, cursor) => Ok(Page::new(entries, cursor)),
-            other => unreachable!("a listing gave {other:?}"),
+        key: &[u8],
+        after: Option<&str>,
+        wait_ms: Option<u64>,
+    ) -> Result<Option<Versions>> {
+        let watch = Operation {
+            after: after.map(str::to_owned),
+            wait_ms,
+            ..operation(OperationKind::Watch, key, Quorum::default())
+        };
+        match self.call(Ok(watch)).await? {
+            Success::Record(_, reply) => Ok(Some(reply.into())),
+            _ => Ok(None),
         }
     }
 
-    async fn increment_with(
-        &self,
-        key: impl AsRef<[u8]> + Send,
-        by: i64,
-        options: IncrementOptions,
-    ) -> Result<Count> {
-        let increment = options.into_increment(key.as_ref(), by);
+    async fn count(&self, key: &[u8], by: i64, options: IncrementOptions) -> Result<Count> {
+        let increment = options.into_increment(key, by);
         let operation = increment.map(|increment| Operation {
             by: Some(by),
             ttl: increment.ttl.map(|ttl| ttl.as_secs()),
-            ..operation(OperationKind::Increment, key.as_ref(), increment.quorum)
+            ..operation(OperationKind::Increment, key, increment.quorum)
         });
         let counter = self.reply(operation).await?.objects.remove(0);
         let value = String::from_utf8_lossy(&counter.bytes).parse();
         Ok(Count::new(
             value.expect("a counter is a decimal integer"),
-            counter.expires_at,
+            counter.expires_at.and_then(system_time),
         ))
     }
 
-    async fn touch_with(
+    async fn renew(
         &self,
-        key: impl AsRef<[u8]> + Send,
+        key: &[u8],
         ttl: Duration,
         options: TouchOptions,
     ) -> Result<Option<SystemTime>> {
-        let operation = options
-            .into_touch(key.as_ref(), ttl)
-            .map(|touch| Operation {
-                ttl: Some(touch.ttl.as_secs()),
-                ..operation(OperationKind::Touch, key.as_ref(), touch.quorum)
-            });
+        let operation = options.into_touch(key, ttl).map(|touch| Operation {
+            ttl: Some(touch.ttl.as_secs()),
+            ..operation(OperationKind::Touch, key, touch.quorum)
+        });
         let touched = self.reply(operation).await?.objects.pop();
         Ok(touched.and_then(|object| system_time(object.expires_at?)))
+    }
+}
+
+impl Store for Client {
+    async fn execute(&self, operation: kv::Operation) -> Result<Outcome> {
+        Ok(match operation {
+            kv::Operation::Get { key, options } if options.is_confirmed() => {
+                let found = self.poll(&key, None, Some(0)).await?;
+                Outcome::Read(found.expect("any state is new to a first poll"))
+            }
+            kv::Operation::Increment { key, by, options } => {
+                Outcome::Counted(self.count(&key, by, options).await?)
+            }
+            kv::Operation::Touch { key, ttl, options } => {
+                Outcome::Touched(self.renew(&key, ttl, options).await?)
+            }
+            get @ kv::Operation::Get { .. } => {
+                Outcome::Read(self.reply(get.into_plain().map(encode)).await?.into())
+            }
+            write => Outcome::Written(self.reply(write.into_plain().map(encode)).await?.into()),
+        })
+    }
+
+    async fn list_page(&self, options: ListOptions) -> Result<Page> {
+        let listing = options.into_listing().map(encode_listing);
+        match self.call(listing).await? {
+            Success::Page(entries, cursor) => Ok(Page::from_entries(entries, cursor)),
+            other => unreachable!("a listing gave {other:?}"),
+        }
+    }
+
+    async fn changed(&self, key: &[u8], after: Option<&str>) -> Result<Option<Versions>> {
+        self.poll(key, after, None).await
+    }
+
+    fn now(&self) -> SystemTime {
+        self.sim.now()
+    }
+
+    async fn sleep(&self, duration: Duration) {
+        self.sim.sleep(duration).await;
+    }
+
+    fn session(&self) -> &Session {
+        &self.session
     }
 
     async fn back_off(&self, limit: Duration) {
@@ -199,8 +216,8 @@ fn encode_listing(listing: Listing) -> Operation {
 /// A client cannot tell a lost request from a lost response.
 fn disconnected(how: Disconnect, is_write: bool) -> ApiError {
     match how {
-        Disconnect::Refused => Code::Unavailable.error("the simulated connection was refused"),
-        Disconnect::RequestLost | Disconnect::ResponseLost => Code::Unavailable
+        Disconnect::Refused => Code::Network.error("the simulated connection was refused"),
+        Disconnect::RequestLost | Disconnect::ResponseLost => Code::Network
             .error("the simulated connection was reset")
             .uncertain_if(is_write),
     }

@@ -16,6 +16,8 @@ const CRATES: &[(&str, &[&str])] = &[
             "codec",
             "sorted",
             "property",
+            "code",
+            "limits",
             "ring",
             "keyspace",
             "store::model",

@@ -24,6 +24,7 @@ const INTERNAL: &[(&str, &[&str])] = &[
     ("bench", &["ringlab", "disk", "sim"]),
     ("fuzz", &["core", "plan", "sim", "wire"]),
     ("compat", &["core", "disk"]),
+    ("contract", &["core"]),
     ("testkit", &[]),
     ("yew-app", &["ringlab"]),
     ("tools", &[]),
@@ -44,9 +45,18 @@ const PLATFORM: &[(&[&str], &[&str])] = &[
         ],
     ),
     (
+        &["js-sys"],
+        &[
+            "ringlab-core",
+            "ringlab-wasm",
+            "ringlab-web",
+            "ringlab-workers",
+            "ringlab-yew-app",
+        ],
+    ),
+    (
         &[
             "wasm-bindgen-futures",
-            "js-sys",
             "web-sys",
             "serde-wasm-bindgen",
             "gloo",

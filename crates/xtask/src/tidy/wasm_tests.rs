@@ -4,8 +4,9 @@
 use super::Violation;
 use super::repository::{File, Repository};
 
-const PORTABLE: [&str; 5] = [
+const PORTABLE: [&str; 6] = [
     "crates/ringlab-campaign/",
+    "crates/ringlab-contract/",
     "crates/ringlab-core/",
     "crates/ringlab-keyfile/",
     "crates/ringlab-plan/",

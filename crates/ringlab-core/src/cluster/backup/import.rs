@@ -33,6 +33,7 @@ impl Import {
         } else {
             cluster.clone()
         };
+        draft.catch_up();
         draft.reseed(token(seed).0 ^ cluster.unix_millis());
         Ok(Self {
             original: draft.clone(),
@@ -89,7 +90,7 @@ impl Import {
     /// Puts the draft in the place of `cluster`, of which only the clock may have changed since the start.
     pub fn finish(mut self, cluster: &mut Cluster) -> Result<Imported> {
         self.end()?;
-        if self.draft.now() != cluster.now() {
+        if cluster.clock.read().is_none() && self.draft.now() != cluster.now() {
             self.draft.set_time(cluster.now());
         }
         *cluster = self.draft;
@@ -114,7 +115,12 @@ impl Cluster {
 
     /// Returns an empty cluster with the same nodes, settings and time. The same nodes are down in it.
     fn without_keys(&self) -> Result<Self> {
-        let mut empty = Self::start(self.ring.clone(), self.settings, self.unix_time());
+        let mut empty = Self::start(
+            self.ring.clone(),
+            self.settings,
+            self.clock,
+            self.unix_time(),
+        );
         empty.start = self.start;
         empty.lineage = self.lineage.clone();
         empty.track_changes(self.changes.is_tracking());

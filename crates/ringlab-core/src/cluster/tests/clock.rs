@@ -3,8 +3,10 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use super::{SECOND, three};
-use crate::kv::WriteOptions;
+use super::{SECOND, assert_fails, three};
+use crate::Cluster;
+use crate::cluster::clock::Clock;
+use crate::kv::{Code, WriteOptions};
 
 #[test]
 fn only_the_caller_uses_up_a_lifetime() {
@@ -55,4 +57,63 @@ fn a_step_back_revives_nothing_wherever_the_only_copy_is() {
         cluster.advance(2 * SECOND);
         assert_eq!(cluster.get("live"), Ok(None), "{place}");
     }
+}
+
+/// Moves the system's clock, as the cluster sees it, without telling the nodes.
+#[cfg(any(feature = "js", not(target_arch = "wasm32")))]
+fn idle_for(cluster: &mut Cluster, seconds: u32) {
+    let Clock::System { lead } = &mut cluster.clock else {
+        panic!("the cluster follows the system's clock");
+    };
+    *lead += seconds * SECOND;
+}
+
+#[cfg(any(feature = "js", not(target_arch = "wasm32")))]
+#[test]
+fn by_default_a_value_expires_between_calls() {
+    let mut cluster = Cluster::builder().node("a").build().unwrap();
+    let for_an_hour = WriteOptions::new().ttl(3600 * SECOND);
+    cluster.put_with("session", "ada", for_an_hour).unwrap();
+    cluster.advance(1800 * SECOND);
+    #[cfg(feature = "serde")]
+    {
+        let (backup, mut other) = (cluster.export().unwrap(), cluster.clone());
+        let replace = crate::cluster::ImportOptions::new().replace(true);
+        other.import_with(&backup, replace).unwrap();
+        assert_eq!(other.get("session"), Ok(Some("ada".into())));
+        idle_for(&mut other, 1800);
+        assert!(!other.export().unwrap().contains("session"));
+        assert_eq!(other.import_with(&backup, replace).unwrap().expired, 1);
+    }
+    assert_eq!(cluster.list("").unwrap(), ["session"]);
+    idle_for(&mut cluster, 1800);
+    assert!(cluster.list("").unwrap().is_empty() && cluster.keys_on("a").unwrap().is_empty());
+    assert_eq!(cluster.get("session"), Ok(None));
+
+    let time = cluster.now();
+    cluster.set_time(time);
+    assert!(matches!(cluster.clock, Clock::Virtual));
+}
+
+#[test]
+fn without_a_clock_a_lifetime_is_refused_until_a_time_is_given() {
+    let mut cluster = three().build().unwrap();
+    cluster.clock = Clock::Missing;
+    cluster.put("key", "ada").unwrap();
+    let deadline = cluster.now() + SECOND;
+    let options = WriteOptions::new();
+    for options in [options.clone().ttl(SECOND), options.expires_at(deadline)] {
+        assert_fails(
+            cluster.put_with("key", "ben", options),
+            Code::Unsupported,
+            "`set_time`",
+        );
+    }
+    assert_fails(
+        cluster.touch("key", SECOND),
+        Code::Unsupported,
+        "`set_time`",
+    );
+    cluster.set_time(deadline);
+    assert_eq!(cluster.touch("key", SECOND), Ok(Some(deadline + SECOND)));
 }

@@ -62,7 +62,7 @@ fn check_change<T>(result: Result<T>, before: &Cluster) -> Result<(), TestCaseEr
 #[ignore = "long campaign"]
 fn a_key_is_available_and_current_whenever_a_majority_of_its_replicas_runs() {
     holds("cluster::tests::model", 40, steps(), |steps| {
-        let builder = Cluster::builder().nodes(NAMES[..4].iter().copied());
+        let builder = super::builder().nodes(NAMES[..4].iter().copied());
         let mut cluster = builder.virtual_nodes(4).build()?;
         let mut model = BTreeMap::new();
         for step in steps {

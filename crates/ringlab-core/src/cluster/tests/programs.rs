@@ -159,7 +159,7 @@ fn calls() -> impl Strategy<Value = Call> {
 impl Program {
     pub(super) fn start(&self) -> Session {
         let nodes = NAMES[..self.nodes].iter().copied().map(node);
-        let mut builder = Cluster::builder().nodes(nodes).virtual_nodes(4);
+        let mut builder = super::builder().nodes(nodes).virtual_nodes(4);
         // The default number of buckets would make the programs slow.
         builder = builder.setting("bucket-count", 16);
         for (name, value) in &self.settings {

@@ -3,14 +3,15 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
+use futures_util::FutureExt;
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::{SECOND, three};
 use crate::cluster::shared::finish;
 use crate::kv::{
-    Bytes, Code, Count, Error, IncrementOptions, ListOptions, Page, ReadOptions, Result, Store,
-    TouchOptions, Versions, WriteOptions, Written,
+    Bytes, Code, Error, ListOptions, Operation, Outcome, Page, Result, Session, Store, Versions,
+    WriteOptions,
 };
 use crate::{HashRing, SharedCluster};
 
@@ -41,52 +42,30 @@ impl Minimal {
 }
 
 impl Store for Minimal {
-    async fn read_with(
-        &self,
-        key: impl AsRef<[u8]> + Send,
-        options: ReadOptions,
-    ) -> Result<Versions> {
-        self.cluster.read_with(key, options).await
-    }
-
-    async fn put_with(
-        &self,
-        key: impl AsRef<[u8]> + Send,
-        value: impl AsRef<[u8]> + Send,
-        options: WriteOptions,
-    ) -> Result<Written> {
-        let written = self.cluster.put_with(key, value, options).await?;
-        self.failure.clone().map_or(Ok(written), Err)
-    }
-
-    async fn delete_with(
-        &self,
-        key: impl AsRef<[u8]> + Send,
-        options: WriteOptions,
-    ) -> Result<Written> {
-        self.cluster.delete_with(key, options).await
+    async fn execute(&self, operation: Operation) -> Result<Outcome> {
+        let failure = self.failure.clone().filter(|_| operation.is_write());
+        let outcome = self.cluster.execute(operation).await?;
+        failure.map_or(Ok(outcome), Err)
     }
 
     async fn list_page(&self, options: ListOptions) -> Result<Page> {
         self.cluster.list_page(options.limit(2)).await
     }
 
-    async fn increment_with(
-        &self,
-        key: impl AsRef<[u8]> + Send,
-        by: i64,
-        options: IncrementOptions,
-    ) -> Result<Count> {
-        self.cluster.increment_with(key, by, options).await
+    async fn changed(&self, key: &[u8], after: Option<&str>) -> Result<Option<Versions>> {
+        self.cluster.changed(key, after).await
     }
 
-    async fn touch_with(
-        &self,
-        key: impl AsRef<[u8]> + Send,
-        ttl: Duration,
-        options: TouchOptions,
-    ) -> Result<Option<SystemTime>> {
-        self.cluster.touch_with(key, ttl, options).await
+    fn now(&self) -> SystemTime {
+        self.cluster.now()
+    }
+
+    async fn sleep(&self, duration: Duration) {
+        self.cluster.sleep(duration).await;
+    }
+
+    fn session(&self) -> &Session {
+        self.cluster.session()
     }
 
     async fn back_off(&self, limit: Duration) {
@@ -171,7 +150,7 @@ fn an_update_that_always_loses_backs_off_and_gives_up() {
         Some("mine")
     }));
     let error = updated.unwrap_err();
-    assert_eq!(error.code(), Code::Overloaded);
+    assert_eq!(error.code(), Code::Contention);
     assert!(!error.may_be_stored());
     assert_eq!(finish(store.get("key")), Ok(Some("100".into())));
     let pauses = store.pauses.lock().unwrap();
@@ -197,7 +176,7 @@ fn an_update_replaces_no_siblings() -> Result<()> {
         finish(store.put_with("key", value, unread.clone()))?;
     }
     let error = finish(store.update("key", append("c"))).unwrap_err();
-    assert_eq!(error.code(), Code::Conflict);
+    assert_eq!(error.code(), Code::Siblings);
     assert_eq!(finish(store.read("key"))?.values.len(), 2);
     Ok(())
 }
@@ -236,6 +215,59 @@ fn threads_take_turns_to_update() {
         }
     });
     assert_eq!(finish(store.get("key")), Ok(Some("x".repeat(100).into())));
+}
+
+#[test]
+fn an_update_that_changes_nothing_needs_the_replicas_of_a_write() -> Result<()> {
+    let store = three().r(1).w(3).build()?.into_shared();
+    finish(store.put("key", "a"))?;
+    store.lock().crash("a")?;
+    let error = finish(store.update("key", |same| same)).unwrap_err();
+    assert_eq!(
+        (error.code(), error.may_be_stored()),
+        (Code::QuorumUnreachable, false)
+    );
+    Ok(())
+}
+
+#[test]
+fn the_guard_wakes_watches_and_sleepers() -> Result<()> {
+    let store = shared();
+    let (mut watch, mut list) = (store.watch("key"), store.watch_entries(""));
+    let mut values = || {
+        let watched = watch
+            .next()
+            .now_or_never()
+            .flatten()
+            .map(|it| it.unwrap().values.len());
+        (
+            watched,
+            list.next()
+                .now_or_never()
+                .flatten()
+                .map(|it| it.unwrap().len()),
+        )
+    };
+    let mut sleep = Box::pin(store.sleep(2 * SECOND));
+    assert_eq!(sleep.as_mut().now_or_never(), None);
+    assert_eq!([values(), values()], [(Some(0), Some(0)), (None, None)]);
+
+    store
+        .lock()
+        .put_with("key", "a", WriteOptions::new().ttl(SECOND))?;
+    assert_eq!([values(), values()], [(Some(1), Some(1)), (None, None)]);
+    store.lock().advance(SECOND);
+    assert_eq!([values(), values()], [(Some(0), Some(0)), (None, None)]);
+    assert_eq!(sleep.as_mut().now_or_never(), None);
+
+    store.lock().crash_all(&["a", "b"])?;
+    assert_eq!(values(), (None, None));
+    store.lock().restart("a")?;
+    store.lock().put("key", "b")?;
+    assert_eq!(values(), (Some(1), Some(1)));
+    store.lock().advance(SECOND);
+    assert_eq!(sleep.now_or_never(), Some(()));
+    Ok(())
 }
 
 #[test]

@@ -73,6 +73,16 @@ impl Deployment {
         Ok(request.with_options(options))
     }
 
+    /// Builds a read whose result is as safe as an acknowledged write: that of a watch, on at least W replicas.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key is invalid.
+    pub fn confirm_request(self, key: &[u8], mut sizes: QuorumConfig) -> ApiResult<Request> {
+        sizes.r = sizes.r.max(sizes.w);
+        self.watch_request(key, sizes)
+    }
+
     /// Builds the request of a write.
     ///
     /// # Errors

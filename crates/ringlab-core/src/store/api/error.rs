@@ -1,8 +1,9 @@
-//! The errors that clients see, with their codes and HTTP statuses.
+//! The errors that clients see.
 
 use std::ops::RangeInclusive;
 
-use super::{Remedy, Surface};
+use super::{Code, Remedy, Surface};
+use crate::limits::Exceeded;
 
 /// Maximum length of a message, which may quote the client's input.
 const MESSAGE_BYTES_MAX: usize = 2048;
@@ -21,64 +22,7 @@ pub struct ApiError {
     pub message: String,
     /// Whether the request may have taken effect, or still may. If false, it is safe to repeat.
     pub may_be_stored: bool,
-    remedies: Vec<Remedy>,
-}
-
-/// Declares [`Code`] from a table of variants, names and statuses.
-macro_rules! codes {
-    ($($variant:ident $name:literal $status:literal,)*) => {
-        /// The kind of an error, as the HTTP API reports it.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        #[non_exhaustive]
-        pub enum Code {
-            $(#[doc = concat!("`", $name, "`, with status ", $status, ".")] $variant,)*
-        }
-
-        impl Code {
-            /// Every code.
-            pub const ALL: &[Self] = &[$(Self::$variant),*];
-
-            /// Returns the name that clients see.
-            #[must_use]
-            pub const fn name(self) -> &'static str {
-                match self {
-                    $(Self::$variant => $name,)*
-                }
-            }
-
-            /// Returns the HTTP status.
-            #[must_use]
-            pub const fn status(self) -> u16 {
-                match self {
-                    $(Self::$variant => $status,)*
-                }
-            }
-        }
-    };
-}
-
-codes! {
-    BadRequest "bad_request" 400,
-    Unauthorized "unauthorized" 401,
-    Forbidden "forbidden" 403,
-    NotFound "not_found" 404,
-    MethodNotAllowed "method_not_allowed" 405,
-    RequestTimeout "request_timeout" 408,
-    Conflict "conflict" 409,
-    TooManySiblings "too_many_siblings" 409,
-    ChangeBlocked "change_blocked" 409,
-    NotAnInteger "not_an_integer" 409,
-    Overflow "overflow" 409,
-    PreconditionFailed "precondition_failed" 412,
-    TooLarge "too_large" 413,
-    KeyTooLong "key_too_long" 414,
-    Internal "internal" 500,
-    Unsupported "unsupported" 501,
-    Unavailable "unavailable" 503,
-    Overloaded "overloaded" 503,
-    QuorumUnreachable "quorum_unreachable" 503,
-    Timeout "timeout" 504,
-    DiskFull "disk_full" 507,
+    pub(crate) remedies: Vec<Remedy>,
 }
 
 impl Code {
@@ -94,11 +38,11 @@ impl Code {
             remedies: Vec::new(),
         }
     }
+}
 
-    /// Returns whether the same request may succeed shortly.
-    #[must_use]
-    pub const fn is_transient(self) -> bool {
-        self.status() == Self::Unavailable.status()
+impl From<Exceeded> for ApiError {
+    fn from(Exceeded(code, message): Exceeded) -> Self {
+        code.error(message)
     }
 }
 
@@ -130,8 +74,7 @@ impl ApiError {
     /// Returns the message and the remedies, in the terms of `surface`.
     #[must_use]
     pub fn describe(&self, surface: Surface) -> String {
-        let append = |text, remedy: &Remedy| format!("{text}; {}", remedy.describe(surface));
-        self.remedies.iter().fold(self.message.clone(), append)
+        surface.advise(&self.message, &self.remedies)
     }
 
     /// Marks the request as one that may have taken effect.

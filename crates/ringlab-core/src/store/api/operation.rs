@@ -6,12 +6,11 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::error::in_range;
-use super::{ApiError, ApiResult, Code, Conditions, Object, Precondition, Remedy};
+use super::{ApiError, ApiResult, Conditions, Object, Precondition, Remedy};
+use crate::limits;
 use crate::ring::REPLICAS_MAX;
 use crate::store::protocol::{Options, RequestKind};
 
-/// Maximum length of a key. Fully escaped, it still fits in a request line.
-pub const KEY_BYTES_MAX: usize = 16 << 10;
 /// The lifetimes that a put may ask for: up to ten years.
 pub const TTL_SECONDS: RangeInclusive<u32> = 1..=315_360_000;
 
@@ -224,14 +223,7 @@ pub(super) fn lifetime(ttl: Option<u64>) -> ApiResult<Option<Duration>> {
 ///
 /// # Errors
 ///
-/// Fails if the key is empty or exceeds [`KEY_BYTES_MAX`].
+/// Fails if the key is empty or too long.
 pub(crate) fn check_key(key: &[u8]) -> ApiResult<()> {
-    match key.len() {
-        0 => Err(ApiError::bad_request("the key is empty")),
-        1..=KEY_BYTES_MAX => Ok(()),
-        bytes => Err(Code::KeyTooLong.error(format!(
-            "the key has {bytes} bytes; the limit is {KEY_BYTES_MAX}, so use a shorter key, such as \
-             a hash of this one"
-        ))),
-    }
+    Ok(limits::check_key(key)?)
 }

@@ -1,6 +1,7 @@
 //! Translates the failures of the store into the errors that clients see.
 
 use super::{ApiError, ApiResult, Code, Operation, Remedy};
+use crate::limits::Exceeded;
 use crate::ring::hash::token;
 use crate::ring::{NodeId, RingError};
 use crate::store::model::version::Siblings;
@@ -96,24 +97,26 @@ impl From<Refusal> for ApiError {
             | Refusal::InDoubt
             | Refusal::Unreplicated(_)
             | Refusal::Unordered
-            | Refusal::UnfinishedTouch(_) => Code::Overloaded.error("too many requests; try again later"),
-            Refusal::TooFewReplicasUp => {
-                Code::QuorumUnreachable.error("too few replicas are up").advise(Remedy::SeeStatus)
+            | Refusal::UnfinishedTouch(_) => {
+                Code::Overloaded.error("too many requests; try again later")
             }
+            Refusal::TooFewReplicasUp => Code::QuorumUnreachable
+                .error("too few replicas are up")
+                .advise(Remedy::SeeStatus),
             Refusal::Quorum(error) => Self::bad_request(error),
-            Refusal::ValueTooLarge { bytes, limit } => Code::TooLarge.error(format!(
-                "the value takes {bytes} bytes with its content type; value-bytes-max is {limit}, so \
-                 split it across several keys"
-            )),
+            Refusal::ValueTooLarge { bytes, limit } => Exceeded::value(bytes, limit).into(),
             Refusal::TooManySiblings { limit, .. } => Code::TooManySiblings.error(format!(
                 "the key has reached {limit} siblings; read it, then write with that context"
             )),
             Refusal::SiblingsTooLarge { .. } => Code::TooManySiblings.error(format!(
                 "{refusal} (sibling-bytes-max); read the key, then write with that context"
             )),
-            Refusal::ConditionFailed => Code::PreconditionFailed.error(
-                "the key does not meet the condition").advise(Remedy::ReadAgain),
-            Refusal::ConditionUnsupported => Code::Unsupported.error(refusal).advise(Remedy::OverlapQuorums),
+            Refusal::ConditionFailed => Code::PreconditionFailed
+                .error("the key does not meet the condition")
+                .advise(Remedy::ReadAgain),
+            Refusal::ConditionUnsupported => Code::Unsupported
+                .error(refusal)
+                .advise(Remedy::OverlapQuorums),
             // The client picks another coordinator, and the driver never repeats an ID.
             Refusal::NotInCluster | Refusal::RepeatedId => Code::Internal.error(refusal),
         }

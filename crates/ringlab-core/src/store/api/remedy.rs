@@ -66,6 +66,14 @@ pub enum Remedy {
     },
 }
 
+impl Surface {
+    /// Appends `remedies` to an error's message.
+    pub(crate) fn advise(self, message: &str, remedies: &[Remedy]) -> String {
+        let append = |text, remedy: &Remedy| format!("{text}; {}", remedy.describe(self));
+        remedies.iter().fold(message.to_owned(), append)
+    }
+}
+
 impl Remedy {
     /// Words the remedy as a clause that can follow the error's cause.
     pub(crate) fn describe(self, surface: Surface) -> String {

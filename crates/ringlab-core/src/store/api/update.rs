@@ -53,7 +53,7 @@ impl Change {
 
 impl Update {
     /// The number of rounds after which an update fails with [`Self::contended`].
-    pub const ATTEMPTS_MAX: u32 = 100;
+    pub const ATTEMPTS_MAX: u32 = crate::limits::UPDATE_ATTEMPTS;
 
     /// Starts increments of one key and quorum, which apply in this order and share one write.
     ///

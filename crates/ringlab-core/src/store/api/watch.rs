@@ -12,11 +12,10 @@ use std::time::Duration;
 
 use super::error::in_range;
 use super::{ApiResult, Versions, check_key};
+use crate::limits::MISSING_STATE;
 use crate::store::model::pair::Key;
 use crate::store::protocol::Record;
 
-/// The state of a key that has no value.
-const MISSING: &str = "none";
 /// Some proxies end a request after 15 seconds.
 const DEFAULT_WAIT_MILLIS: u32 = 10_000;
 /// The pause between reads of a value that has expired by the driver's clock, but not the store's.
@@ -93,7 +92,7 @@ impl Versions {
     /// Returns the text that identifies these values to a [`Watch`].
     #[must_use]
     pub fn state(&self) -> &str {
-        self.etag.as_deref().unwrap_or(MISSING)
+        self.etag.as_deref().unwrap_or(MISSING_STATE)
     }
 
     /// Returns when to read the key again to see a value expire, which no write announces.

@@ -10,8 +10,7 @@
 
 /// The first bytes of every envelope.
 pub const MAGIC: &[u8] = b"\xF5RL";
-/// The content type of a value that was stored without one.
-pub const DEFAULT_TYPE: &str = "application/octet-stream";
+pub use crate::limits::DEFAULT_TYPE;
 const VERSION: u8 = 1;
 const RENEWAL_VERSION: u8 = 3;
 

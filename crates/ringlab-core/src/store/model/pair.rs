@@ -7,8 +7,7 @@ use std::sync::Arc;
 use crate::keyspace::{KEY_BYTES_MAX, KeyError};
 use crate::ring::hash::{Token, token};
 
-/// Maximum length of a value, in bytes.
-pub const VALUE_BYTES_MAX: usize = 1 << 20;
+pub use crate::limits::VALUE_BYTES_MAX;
 
 /// A key of 1 byte to 64 KiB. Cheap to clone.
 ///

@@ -139,7 +139,7 @@ fn check_calls(db: &Database) {
     }
     CALLS.into_iter().for_each(|call| finish(call(db)));
     finish(db.close());
-    assert_eq!(finish(db.get("key")).unwrap_err().code(), Code::Unavailable);
+    assert_eq!(finish(db.get("key")).unwrap_err().code(), Code::Closed);
 }
 
 #[test]

@@ -308,6 +308,17 @@ mod real_services {
     use super::*;
 
     #[test]
+    #[ignore = "needs other servers"]
+    fn a_database_on_valkey_keeps_the_contract() {
+        let node = Node::start(&["--appendonly", "yes", "--appendfsync", "always"]);
+        Runtime::new().unwrap().block_on(async {
+            let db = Database::connect(node.url()).await.unwrap();
+            ringlab_contract::run(&db).await;
+            db.close().await;
+        });
+    }
+
+    #[test]
     #[ignore = "nightly: needs other servers"]
     fn a_database_on_valkey_gives_the_gateways_answers() {
         let nodes = [(); 2].map(|()| Node::start(&["--appendonly", "yes"]));

@@ -41,7 +41,7 @@ fn they_see_puts_deletes_deadlines_and_the_tables_of_an_earlier_run() {
         }
         runtime.block_on(db.close());
         let error = runtime.block_on(db.get("kept")).unwrap_err();
-        assert_eq!(error.code(), Code::Unavailable);
+        assert_eq!(error.code(), Code::Closed);
 
         let db = runtime.block_on(reopen(&server.config));
         assert_eq!(get_at_once(&runtime, &db, "kept").unwrap(), "1");

@@ -74,7 +74,7 @@ pub struct Operation {
     pub by: Option<i64>,
     /// The ETag that a watch has last seen, or `none` for a missing key.
     pub after: Option<String>,
-    /// How long a watch waits for a change, in milliseconds.
+    /// How long a watch waits for a change, in milliseconds. With 0, it confirms the key's state.
     pub wait_ms: Option<u64>,
 }
 

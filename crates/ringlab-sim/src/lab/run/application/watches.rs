@@ -99,9 +99,11 @@ impl Application {
 
     fn read_watched(&mut self, number: u32, mut poll: Poll, engine: &Engine) {
         let sizes = engine.layout().placement().sizes;
-        let request = self
-            .deployment(number)
-            .watch_request(poll.watch.key(), sizes);
+        let (deployment, key) = (self.deployment(number), poll.watch.key());
+        let request = match self.history.entry(number).operation().wait_ms {
+            Some(0) => deployment.confirm_request(key, sizes),
+            _ => deployment.watch_request(key, sizes),
+        };
         let request = request.expect("the key has been validated");
         (poll.wakes_at, poll.needs_read) = (None, false);
         self.polls.insert(number, poll);
