@@ -1,5 +1,6 @@
-//! Checks the response to each call of the key-value API against the calls before it (K1 to K4, K6 and K7).
+//! Checks the response to each call of the key-value API against the calls before it (K1 to K4, K6, K7 and K9).
 
+mod confirmations;
 mod counters;
 mod sessions;
 mod watches;
@@ -50,6 +51,9 @@ impl ApiChecker {
                 .entry(call.key)
                 .or_default()
                 .check(read, writes, self.has_lost_data)?;
+        }
+        if !may_be_stale && let Some(writes) = oracle.history(&call.key.key()) {
+            confirmations::check(history, call, writes)?;
         }
         values
     }

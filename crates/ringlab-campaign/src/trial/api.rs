@@ -22,6 +22,8 @@ const INTERRUPTIONS_MAX: u32 = 6;
 const STALL_MAX: Duration = Duration::from_secs(3);
 /// How long before a burst of conditional writes their client reads the key.
 const READ_AHEAD: Duration = Duration::from_millis(20);
+/// The longest pauses before a confirmation, and before the get that checks it.
+const CONFIRMATION_PAUSES: [Duration; 2] = [Duration::from_millis(10), Duration::from_secs(4)];
 /// The quorums that an operator changes to. They all allow conditional writes.
 const QUORUM_CHOICES: [Choice; 4] = [
     Choice(&[(N, 3), (R, 2), (W, 2)]),
@@ -73,6 +75,9 @@ impl Trial {
         // Calls of other keys would soon show the sequencer an epoch that it has lost.
         let bursts = if seed % 6 == 5 { 0 } else { BURSTS };
         trial.add_calls(bursts, &mut rng);
+        if seed % 5 == 3 {
+            trial.add_confirmations(&mut rng);
+        }
         trial.steps.sort_by_key(|(at, _)| *at);
         if seed % 8 == 4 {
             return trial.with_read_outages();
@@ -97,7 +102,7 @@ impl Trial {
                 let is_plain = replaces != Replaces::IfUnchanged;
                 (is_plain, is_plain)
             }
-            Call::Increment(_) | Call::Touch { .. } | Call::Watch => (false, false),
+            Call::Increment(_) | Call::Touch { .. } | Call::Confirm | Call::Watch => (false, false),
         };
         let quorums = Quorums {
             asked,
@@ -116,6 +121,26 @@ impl Trial {
             }
         }
         bounds.max(setting)
+    }
+
+    /// Follows about half of the calls, soon or after they may have failed, with an update that changes
+    /// nothing, and that with a get.
+    fn add_confirmations(&mut self, rng: &mut SimRng) {
+        for (at, action) in self.steps.clone() {
+            let TrialAction::CallApi(key, ..) = action else {
+                continue;
+            };
+            if key != ApiKey::IN_OUTAGES && rng.up_to(1) == 0 {
+                continue;
+            }
+            let mut at = at;
+            for call in [Call::Confirm, Call::Get] {
+                let pause = CONFIRMATION_PAUSES[rng.up_to(1) as usize];
+                at += Duration::from_micros(rng.micros_up_to(pause).into());
+                let call = TrialAction::CallApi(key, call, Quorums::default());
+                self.steps.push((at.min(self.setup.span), call));
+            }
+        }
     }
 
     fn add_calls(&mut self, bursts: u32, rng: &mut SimRng) {

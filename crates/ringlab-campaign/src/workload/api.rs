@@ -39,6 +39,8 @@ pub(crate) enum ApiKey {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Call {
     Get,
+    /// The second read of an update that has nothing to write.
+    Confirm,
     /// Stores the call's index in the history, so that each value identifies its put.
     Put {
         ttl: u64,
@@ -98,7 +100,7 @@ pub(crate) enum Response {
     Touched(Option<u64>),
 }
 
-/// The result of a get, or of one read of a watch.
+/// The result of a get, of a confirmation, or of one read of a watch.
 #[derive(Debug)]
 pub(crate) struct Read {
     pub(crate) versions: Versions,

@@ -54,7 +54,7 @@ impl Counter {
     ) -> Checked {
         let calls = Vec::from_iter(history.iter().filter(|other| other.key == call.key));
         let checked = match call.call {
-            Call::Get | Call::Watch => self.check_read(&calls, call),
+            Call::Get | Call::Confirm | Call::Watch => self.check_read(&calls, call),
             _ => self.check_update(call),
         };
         if may_be_stale {

@@ -72,7 +72,9 @@ pub(super) fn check_nothing_is_erased(history: &[CallRecord], get: &CallRecord) 
 }
 
 fn is_write_of(key: ApiKey, call: &CallRecord) -> bool {
-    call.key == key && !call.is_refused() && !matches!(call.call, Call::Get | Call::Watch)
+    call.key == key
+        && !call.is_refused()
+        && !matches!(call.call, Call::Get | Call::Confirm | Call::Watch)
 }
 
 fn writes_of(history: &[CallRecord], key: ApiKey) -> Vec<&CallRecord> {

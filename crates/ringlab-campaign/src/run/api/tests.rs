@@ -70,6 +70,7 @@ fn coverage(run: &Run<'_>) -> Vec<(&'static str, bool)> {
     };
     vec![
         ("get", succeeded(|call| call == Call::Get)),
+        ("confirmation", succeeded(|call| call == Call::Confirm)),
         ("direct get", run.api.direct_reads() > 0),
         ("put", succeeded(|call| matches!(call, Call::Put { .. }))),
         ("delete", succeeded(|call| matches!(call, Call::Delete(_)))),
@@ -405,6 +406,13 @@ fn catches_a_wrong_value_in_a_get_even_after_a_disk_has_lost_data() {
         let violations = run.verdict().violations;
         assert!(violations[0].what.contains(evidence), "{violations:?}");
     }
+}
+
+#[test]
+fn catches_a_confirmation_that_is_a_plain_read() {
+    assert_caught_among((3..10 * SEEDS).step_by(5), "had confirmed", |hooks| {
+        hooks.on_confirm = |request| Request::get(request.command().key().clone());
+    });
 }
 
 #[test]

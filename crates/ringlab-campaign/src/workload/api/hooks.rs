@@ -22,6 +22,8 @@ pub(crate) struct Hooks {
     pub(crate) on_get: fn(Request) -> Request,
     /// Alters the read of a watch.
     pub(crate) on_watch: fn(Request) -> Request,
+    /// Alters the read of a confirmation.
+    pub(crate) on_confirm: fn(Request) -> Request,
     /// Alters the coordinator of the round with this ID.
     pub(crate) route: fn(NodeId, RequestId) -> NodeId,
     /// Returns the record of a replica other than the coordinator, for a get without messages.
@@ -45,6 +47,7 @@ impl Default for Hooks {
             on_updated: |_| {},
             on_get: |request| request,
             on_watch: |request| request,
+            on_confirm: |request| request,
             route: |coordinator, _| coordinator,
             look: Node::record_at_once,
             reports_writes: true,

@@ -108,7 +108,7 @@ impl Server {
                 break;
             };
             let call = &self.history[index];
-            if let (Call::Get | Call::Watch, Ok(record)) = (call.call, &record)
+            if let (Call::Get | Call::Confirm | Call::Watch, Ok(record)) = (call.call, &record)
                 && call.has_full_quorums()
             {
                 oracle.record_result(&call.key.key(), record);
@@ -154,7 +154,7 @@ impl Server {
                 let touch = Touch::new(key.bytes(), ttl, quorum);
                 self.queue_update(index, touch.map(Change::Touch));
             }
-            Call::Watch => self.start_watch_read(index, cluster),
+            Call::Confirm | Call::Watch => self.start_monotonic_read(index, cluster),
         }
     }
 
@@ -192,14 +192,23 @@ impl Server {
         self.submit(index, &operation, record);
     }
 
-    fn start_watch_read(&mut self, index: usize, cluster: &Cluster) {
+    fn start_monotonic_read(&mut self, index: usize, cluster: &Cluster) {
         let Some(placement) = placement(cluster) else {
             let error = Code::Unavailable.error("no node has a layout");
             return self.handle_result(index, Err(error), cluster);
         };
-        let request = DEPLOYMENT.watch_request(&self.history[index].key.bytes(), placement.sizes);
+        let CallRecord { key, call, .. } = self.history[index];
+        let (key, sizes) = (key.bytes(), placement.sizes);
+        let request = match call {
+            Call::Watch => DEPLOYMENT
+                .watch_request(&key, sizes)
+                .map(self.hooks.on_watch),
+            _ => DEPLOYMENT
+                .confirm_request(&key, sizes)
+                .map(self.hooks.on_confirm),
+        };
         let job = Job {
-            client: self.client((self.hooks.on_watch)(request.expect("the key is valid"))),
+            client: self.client(request.expect("the key is valid")),
             read: Siblings::default(),
             is_renewal: false,
             is_read: true,
@@ -258,7 +267,7 @@ impl Server {
                 Ok(Response::Written)
             }
             Call::Put { .. } | Call::Delete(_) => record.map(|_| Response::Written),
-            Call::Get | Call::Watch => {
+            Call::Get | Call::Confirm | Call::Watch => {
                 let read = record.and_then(|record| Ok((self.versions(key, &record)?, record)));
                 let found = read.as_ref().ok();
                 let watcher = self.watchers.get_mut(&key).filter(|_| call == Call::Watch);
