@@ -30,11 +30,11 @@ pub(crate) struct Gateway {
     )]
     #[arg(value_parser = value_parser!(u32).range(1..))]
     backend_w: Option<u32>,
-    /// Count a node only once it has synced the write to disk
-    #[arg(long, env = "RINGLAB_BACKEND_FSYNC", requires = "backend")]
+    /// Vouch for the settings of Valkey that the gateway cannot check, as without CONFIG GET
+    #[arg(long, env = "RINGLAB_BACKEND_TRUST_SETTINGS", requires = "backend")]
     #[arg(value_parser = clap::builder::FalseyValueParser::new())]
-    backend_fsync: bool,
-    /// Accept a Valkey that evicts keys, or has neither an append-only file nor a replica
+    backend_trust_settings: bool,
+    /// Accept a Valkey whose settings can lose acknowledged writes, such as a cache
     #[arg(long, env = "RINGLAB_BACKEND_VOLATILE")]
     #[arg(value_parser = clap::builder::FalseyValueParser::new())]
     backend_volatile: bool,
@@ -77,7 +77,7 @@ impl Gateway {
     pub(crate) fn options(&self) -> Option<Options> {
         let mut options = self.certificates.options(self.backend.as_ref()?);
         options.w = self.backend_w.unwrap_or(Options::ALL_COPIES);
-        options.fsync = self.backend_fsync;
+        options.trust_settings = self.backend_trust_settings;
         options.volatile = self.backend_volatile;
         Some(options)
     }

@@ -26,7 +26,8 @@ impl Store {
     ) -> Result<Self, Error> {
         #[cfg(feature = "valkey")]
         if let Some(options) = &config.backend {
-            return Ok(Self::Valkey(Arc::new(Gateway::connect(options).await?)));
+            let gateway = Gateway::connect(options, gate).await?;
+            return Ok(Self::Valkey(Arc::new(gateway)));
         }
         Cluster::start(config, port, gate).await.map(Self::Ringlab)
     }

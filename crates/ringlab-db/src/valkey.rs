@@ -6,10 +6,14 @@
 mod endpoint;
 mod rejection;
 mod clock;
-mod replicas;
+mod replica;
+mod required;
+mod shard;
+mod shards;
 mod addressing;
 mod topology;
 mod requirements;
+mod audit;
 mod identity;
 mod diversion;
 mod pool;
@@ -18,7 +22,9 @@ mod read_probe;
 mod monitor;
 mod server_check;
 mod failure;
+mod line;
 mod routing;
+mod claim;
 mod keys;
 mod expiry;
 mod read;
@@ -45,22 +51,29 @@ use std::time::Duration;
 use redis::{FromRedisValue, RedisError, Value};
 use tokio::time::sleep;
 
+use self::audit::{Audit, check_usable};
 use self::batches::Batches;
 use self::diversion::Diversion;
 use self::endpoint::Endpoint;
 use self::failure::api_error;
+use self::line::Lines;
 use self::listings::Listings;
 use self::monitor::{Monitor, Probing};
+use self::pool::lock;
+#[doc(hidden)]
+pub use self::routing::REQUEST_TIME_MAX;
 pub use self::survey::Survey;
 use self::topology::Topology;
 use crate::Error;
 use crate::api_error::ApiResult;
 use crate::backend::WriteLog;
+use crate::cluster::RequestGate;
 pub use crate::config::valkey::Options;
 
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// How often a new connection checks where the address in the URL leads.
 const REDIAL_INTERVAL: Duration = Duration::from_secs(4);
+const AUDIT_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The [`Backend`](crate::backend::Backend) that keeps keys in Valkey.
 #[doc(hidden)]
@@ -69,6 +82,10 @@ pub struct Gateway {
     monitor: Arc<Monitor>,
     /// In a cluster, the last time that the address in the URL has led to a server outside it.
     seed_diversion: Mutex<Option<Diversion>>,
+    /// What the latest audit of Valkey's settings has found.
+    findings: Mutex<Vec<String>>,
+    /// The writes that cannot be sent yet.
+    lines: Lines,
     /// The writes that wait for copies.
     batches: Batches,
     listings: Listings,
@@ -83,17 +100,35 @@ pub struct Gateway {
 }
 
 impl Gateway {
-    pub(crate) async fn connect(options: &Options) -> Result<Self, Error> {
+    pub(crate) async fn connect(options: &Options, gate: &dyn RequestGate) -> Result<Self, Error> {
         let monitor = Monitor::connect(Endpoint::new(options)?, Probing::Reads).await?;
-        let (endpoint, topology) = (monitor.endpoint(), monitor.topology());
-        requirements::check(&topology, options).map_err(|problem| endpoint.error(problem))?;
-        tracing::info!(address = %endpoint.seed, nodes = topology.nodes.len(), "using Valkey");
+        let endpoint = monitor.endpoint();
+        let audit = loop {
+            check_usable(&monitor.topology()).map_err(|problem| endpoint.error(problem))?;
+            let audit = Audit::run(&monitor).await;
+            if let Some(problem) = audit.findings.refusal() {
+                return Err(endpoint.error(problem));
+            }
+            let Some(address) = &audit.pending else {
+                break audit;
+            };
+            gate.refuse(format!(
+                "waiting until {address} answers and has loaded its data, to check its settings"
+            ));
+            sleep(REFRESH_INTERVAL).await;
+            monitor.refresh().await;
+        };
+        monitor.shards.start(&monitor, audit.replicas_max).await;
+        let nodes = monitor.topology().nodes.len();
+        tracing::info!(address = %endpoint.seed, nodes, "using Valkey");
         let monitor = Arc::new(monitor);
         Ok(Self {
             options: options.clone(),
             batches: Batches::new(monitor.clone()),
             monitor,
             seed_diversion: Mutex::default(),
+            findings: Mutex::default(),
+            lines: Lines::default(),
             listings: Listings::default(),
             write_log: WriteLog::new(),
             has_run_script: AtomicBool::new(false),
@@ -106,7 +141,21 @@ impl Gateway {
         self.monitor.topology()
     }
 
-    /// Keeps the topology and the connections current. Never returns.
+    /// Describes what an operator should mend, with the remedies.
+    pub fn warnings(&self) -> Vec<String> {
+        [self.address_warnings(), self.safety_warnings()].concat()
+    }
+
+    /// Describes what leaves acknowledged writes with less protection than they had at the start.
+    fn safety_warnings(&self) -> Vec<String> {
+        let mut warnings = lock(&self.findings).clone();
+        if self.options.w == Options::ALL_COPIES {
+            warnings.extend(self.monitor.shards.warnings());
+        }
+        warnings
+    }
+
+    /// Keeps the topology, the connections and the warnings current. Never returns.
     pub(crate) async fn supervise(&self) {
         let refresh = async {
             loop {
@@ -125,7 +174,21 @@ impl Gateway {
                 }
             }
         };
-        tokio::join!(refresh, redial);
+        let audit = async {
+            let mut logged = Vec::new();
+            loop {
+                sleep(AUDIT_INTERVAL).await;
+                let audit = Audit::run(&self.monitor).await;
+                *lock(&self.findings) = audit.findings.warnings();
+                let warnings = self.safety_warnings();
+                for warning in warnings.iter().filter(|it| !logged.contains(*it)) {
+                    tracing::warn!("{warning}");
+                }
+                logged = warnings;
+            }
+        };
+        let shards = self.monitor.shards.follow(&self.monitor);
+        tokio::join!(refresh, redial, audit, shards);
     }
 }
 

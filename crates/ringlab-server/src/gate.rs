@@ -21,6 +21,7 @@ const STOPPING: &str = "this process is shutting down; use another node";
 pub(crate) struct Gate {
     phase: watch::Sender<Phase>,
     access: Arc<Access>,
+    is_gateway: bool,
 }
 
 #[derive(Clone)]
@@ -39,6 +40,7 @@ impl Gate {
         Self {
             phase: watch::Sender::new(Phase::Starting),
             access: Arc::new(Access::new(config)),
+            is_gateway: config.backend.is_some(),
         }
     }
 
@@ -57,6 +59,11 @@ impl Gate {
 
     pub(crate) fn has_read_token<B>(&self, request: &Request<B>) -> bool {
         self.access.has_read_token(request.headers())
+    }
+
+    /// Returns whether the request may write, and wait for seconds before it does.
+    pub(crate) fn may_hold_back<B>(&self, request: &Request<B>) -> bool {
+        self.is_gateway && !request.method().is_safe() && request.uri().path() != "/v1/watch"
     }
 
     /// `admission` is the error of a request that the listener has no room for.

@@ -98,7 +98,7 @@ impl Api {
             return Box::pin(self.route(request)).await;
         };
         // These requests are most of the traffic, and the router would add a tenth to their cost.
-        let (admission, refusal) = Admission::begin(app, keys::ROUTE, &mut request);
+        let (admission, refusal) = Admission::begin(app, keys::ROUTE, &mut request).await;
         let response = match refusal {
             Some(response) => response,
             None => {
@@ -195,7 +195,7 @@ pub(crate) fn api(config: &Config, store: Store, watches: Arc<Watches>) -> Api {
 async fn admit_routed(State(app): AppState, mut request: Request, next: Next) -> Response {
     let matched = request.extensions().get::<MatchedPath>().cloned();
     let route = matched.as_ref().map_or(UNKNOWN_ROUTE, MatchedPath::as_str);
-    let (admission, refusal) = Admission::begin(&app, route, &mut request);
+    let (admission, refusal) = Admission::begin(&app, route, &mut request).await;
     admission.finish(match refusal {
         Some(response) => response,
         None => next.run(request).await,

@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use crate::{Node, free_port, wait_until};
+use crate::{Host, Node, free_port, wait_until};
 
 /// A cluster that starts with three primaries and three replicas.
 pub struct Cluster {
@@ -13,21 +13,23 @@ pub struct Cluster {
 impl Cluster {
     /// Starts the nodes and waits until the replicas are in sync.
     pub fn start() -> Self {
-        Self::start_with(|| {
+        Self::start_on(&[(); 6].map(|()| Host::loopback()), &[])
+    }
+
+    /// Like [`start`](Self::start), with a host for each node, and extra command-line `options`.
+    pub fn start_on(hosts: &[Host; 6], options: &[&str]) -> Self {
+        Self::start_with(|index| {
             let bus = free_port();
-            let options = [
-                "--cluster-enabled",
-                "yes",
-                "--cluster-port",
-                &bus.to_string(),
-            ];
-            (Node::start(&options), bus)
+            let port = bus.to_string();
+            let clustered = ["--cluster-enabled", "yes", "--cluster-port", &port];
+            let options = [&clustered, options].concat();
+            (Node::start_on(&hosts[index], &options), bus)
         })
     }
 
     /// Like [`start`](Self::start), with the nodes of [`Node::start_oldest`].
     pub fn start_oldest() -> Self {
-        Self::start_with(|| {
+        Self::start_with(|_| {
             let node = Node::start_oldest(&["--cluster-enabled", "yes"]);
             // Redis 6.2 has no setting for the port of the cluster bus.
             let bus = node.port + 10_000;
@@ -35,12 +37,12 @@ impl Cluster {
         })
     }
 
-    /// `start_node` returns a new node and the port of its cluster bus.
-    fn start_with(start_node: impl Fn() -> (Node, u16)) -> Self {
+    /// `start_node` returns the node with an index, and the port of its cluster bus.
+    fn start_with(start_node: impl Fn(usize) -> (Node, u16)) -> Self {
         let mut cluster = Self { nodes: Vec::new() };
         let mut slots = [0..=5460, 5461..=10_922, 10_923..=16_383].into_iter();
-        for _ in 0..6 {
-            let (node, bus) = start_node();
+        for index in 0..6 {
+            let (node, bus) = start_node(index);
             cluster.add(node, bus, slots.next());
         }
         cluster.wait_until_acquainted();
@@ -76,7 +78,7 @@ impl Cluster {
             node.run(("CLUSTER", "ADDSLOTS", Vec::from_iter(slots)));
         }
         for peer in &self.nodes {
-            peer.run(("CLUSTER", "MEET", "127.0.0.1", node.port, bus));
+            peer.run(("CLUSTER", "MEET", &node.ip, node.port, bus));
         }
         self.nodes.push(node);
     }

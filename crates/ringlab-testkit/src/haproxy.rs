@@ -9,8 +9,7 @@ use crate::{PASSWORD, free_port, tool, wait_until};
 
 /// An HAProxy that passes one port on to some others.
 pub struct Haproxy {
-    /// The port for clients.
-    pub port: u16,
+    port: u16,
     child: Child,
     directory: TempDir,
 }
@@ -18,9 +17,9 @@ pub struct Haproxy {
 impl Haproxy {
     /// Starts HAProxy with one `listen` section, and waits for each server's first health check.
     ///
-    /// The section's `bind` and `server` lines are replaced with a free port and `ports`, all on
-    /// loopback. It may refer to the nodes' password as `$VALKEY_PASSWORD`.
-    pub fn start(section: &str, ports: &[u16]) -> Self {
+    /// The section's `bind` and `server` lines are replaced with a free port on loopback, and with
+    /// `servers`. It may refer to the nodes' password as `$VALKEY_PASSWORD`.
+    pub fn start(section: &str, servers: &[String]) -> Self {
         let directory = tempfile::tempdir().expect("a temporary directory");
         let port = free_port();
         let mut config = "global\n  maxconn 500\n  nbthread 1\n".to_owned();
@@ -30,8 +29,8 @@ impl Haproxy {
             }
         }
         config += &format!("  option log-health-checks\n  bind 127.0.0.1:{port}\n");
-        for port in ports {
-            config += &format!("  server {port} 127.0.0.1:{port}\n");
+        for server in servers {
+            config += &format!("  server {server} {server}\n");
         }
         fs::write(directory.path().join("config"), config).expect("a configuration file");
         let child = Command::new(tool("haproxy"))
@@ -50,16 +49,21 @@ impl Haproxy {
             let (status, log) = (proxy.child.try_wait(), proxy.log());
             assert!(matches!(status, Ok(None)), "HAProxy has ended: {log}");
             let is_checked =
-                |port| ["succeeded", "failed"].map(|result| format!("/{port} {result}"));
-            let mut lines = ports.iter().map(is_checked);
+                |server| ["succeeded", "failed"].map(|result| format!("/{server} {result}"));
+            let mut lines = servers.iter().map(is_checked);
             lines.all(|results| results.iter().any(|result| log.contains(result)))
         });
         proxy
     }
 
-    /// Returns how often the server on `port` has come back after it was marked down.
-    pub fn returns_of(&self, port: u16) -> usize {
-        self.log().matches(&format!("/{port} is UP")).count()
+    /// Returns the host and port for clients.
+    pub fn address(&self) -> String {
+        format!("127.0.0.1:{}", self.port)
+    }
+
+    /// Returns how often `server` has come back after it was marked down.
+    pub fn returns_of(&self, server: &str) -> usize {
+        self.log().matches(&format!("/{server} is UP")).count()
     }
 
     fn log(&self) -> String {

@@ -1,9 +1,10 @@
-//! Real Valkey, Redis and HAProxy processes on loopback, for tests. Dropping one kills it.
+//! Real Valkey, Redis and HAProxy processes for tests. Dropping one kills it.
 //!
 //! `cargo xtask setup` installs the programs. Everything here panics on failure.
 
 mod cluster;
 mod haproxy;
+mod host;
 mod node;
 mod recorded;
 
@@ -16,7 +17,8 @@ use std::{env, thread};
 
 pub use cluster::Cluster;
 pub use haproxy::Haproxy;
-pub use node::{Node, PASSWORD};
+pub use host::Host;
+pub use node::{DURABLE, Node, PASSWORD};
 pub use recorded::{RELEASES, fixture, move_recorded_peers, releases_since};
 
 /// Only a broken test waits this long.

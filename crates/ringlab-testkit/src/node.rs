@@ -1,20 +1,23 @@
 //! One server process.
 
 use std::fs::{self, File};
-use std::path::Path;
 use std::process::{Child, Command};
 
 use redis::{Client, Connection, FromRedisValue, InfoDict, RedisResult, ToRedisArgs, cmd};
 use tempfile::TempDir;
 
-use crate::{free_port, installed, program, wait_until};
+use crate::{Host, free_port, installed, program, wait_until};
 
 /// The password of every node. It needs escaping in URLs, shells and `valkey-cli`.
 pub const PASSWORD: &str = "open \"sesame\"/$1";
+/// The options with which a node syncs each write, as a gateway requires.
+pub const DURABLE: [&str; 4] = ["--appendonly", "yes", "--appendfsync", "always"];
 const URL_PASSWORD: &str = "open%20%22sesame%22%2F%241";
 
 /// A server process with a temporary directory.
 pub struct Node {
+    /// The address of its host.
+    pub ip: String,
     /// The port for clients, without TLS.
     pub port: u16,
     command: Command,
@@ -25,13 +28,23 @@ pub struct Node {
 impl Node {
     /// Starts a server with extra command-line `options`.
     pub fn start(options: &[&str]) -> Self {
-        Self::start_program(&program("server"), options)
+        Self::start_on(&Host::loopback(), options)
+    }
+
+    /// Like [`start`](Self::start), on another host.
+    pub fn start_on(host: &Host, options: &[&str]) -> Self {
+        Self::spawn(host, host.command(&program("server")), directory(), options)
     }
 
     /// Starts Redis 6.2.6, or the usual server where conda-forge's build of that is not available.
     pub fn start_oldest(options: &[&str]) -> Self {
         match installed("redis-6.2/bin/redis-server") {
-            oldest if oldest.is_file() => Self::start_program(&oldest, options),
+            oldest if oldest.is_file() => Self::spawn(
+                &Host::loopback(),
+                Command::new(oldest),
+                directory(),
+                options,
+            ),
             _ => Self::start(options),
         }
     }
@@ -39,18 +52,22 @@ impl Node {
     /// Starts a Sentinel that watches `primary` as `main`, and waits until it knows the replicas. It
     /// begins a failover by itself once the primary has been silent for two seconds.
     pub fn start_sentinel(primary: &Self) -> Self {
-        let directory = tempfile::tempdir().expect("a temporary directory");
+        let timings = "sentinel down-after-milliseconds main 2000\n\
+                       sentinel failover-timeout main 10000\n";
+        Self::start_sentinel_on(&Host::loopback(), primary, 1, timings)
+    }
+
+    /// Starts one of several Sentinels, of which `quorum` must agree, with further lines of `settings`.
+    pub fn start_sentinel_on(host: &Host, primary: &Self, quorum: u32, settings: &str) -> Self {
+        let (directory, Self { ip, port, .. }) = (directory(), primary);
         let config = format!(
-            "sentinel monitor main 127.0.0.1 {} 1\n\
-             sentinel auth-pass main '{PASSWORD}'\n\
-             sentinel down-after-milliseconds main 2000\n\
-             sentinel failover-timeout main 10000\n",
-            primary.port
+            "sentinel monitor main {ip} {port} {quorum}\n\
+             sentinel auth-pass main '{PASSWORD}'\n{settings}"
         );
         fs::write(directory.path().join("sentinel.conf"), config).expect("a configuration file");
-        let mut command = Command::new(program("server"));
+        let mut command = host.command(&program("server"));
         command.arg("sentinel.conf");
-        let sentinel = Self::spawn(command, directory, &["--sentinel"]);
+        let sentinel = Self::spawn(host, command, directory, &["--sentinel"]);
         let replicas = format!("slaves={},", primary.info("connected_slaves"));
         wait_until("Sentinel knows the replicas", || {
             sentinel.info("master0").contains(&replicas)
@@ -58,15 +75,10 @@ impl Node {
         sentinel
     }
 
-    fn start_program(program: &Path, options: &[&str]) -> Self {
-        let directory = tempfile::tempdir().expect("a temporary directory");
-        Self::spawn(Command::new(program), directory, options)
-    }
-
-    fn spawn(mut command: Command, directory: TempDir, options: &[&str]) -> Self {
+    fn spawn(host: &Host, mut command: Command, directory: TempDir, options: &[&str]) -> Self {
         let port = free_port();
         command
-            .args(["--bind", "127.0.0.1", "--port", &port.to_string()])
+            .args(["--bind", &host.ip, "--port", &port.to_string()])
             .args(["--requirepass", PASSWORD, "--masterauth", PASSWORD])
             .args(["--save", "", "--repl-diskless-sync", "no"])
             .args(options)
@@ -74,6 +86,7 @@ impl Node {
             .stdout(File::create(directory.path().join("log")).expect("a log file"));
         let child = command.spawn().expect("the server starts");
         let mut node = Self {
+            ip: host.ip.clone(),
             port,
             command,
             child,
@@ -85,7 +98,7 @@ impl Node {
 
     /// Returns the host and port.
     pub fn address(&self) -> String {
-        format!("127.0.0.1:{}", self.port)
+        format!("{}:{}", self.ip, self.port)
     }
 
     /// Returns the URL, with the password.
@@ -132,7 +145,7 @@ impl Node {
 
     /// Makes this node a replica of `primary`, and waits until it is in sync.
     pub fn follow(&self, primary: &Self) {
-        self.run(("REPLICAOF", "127.0.0.1", primary.port));
+        self.run(("REPLICAOF", &primary.ip, primary.port));
         let online = format!("port={},state=online", self.port);
         wait_until("the replica is in sync", || {
             primary.query::<String>("INFO").contains(&online)
@@ -174,6 +187,10 @@ impl Node {
                 .is_ok()
         });
     }
+}
+
+fn directory() -> TempDir {
+    tempfile::tempdir().expect("a temporary directory")
 }
 
 impl Drop for Node {

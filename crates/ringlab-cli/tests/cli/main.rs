@@ -6,6 +6,8 @@
 #![cfg(unix)]
 
 mod support;
+#[cfg(target_os = "linux")]
+mod network;
 mod commands;
 mod statuses;
 mod local;

@@ -2,7 +2,7 @@
 
 mod proxy;
 mod processes;
-mod client;
+pub(crate) mod client;
 mod load;
 mod chaos;
 #[cfg(target_os = "linux")]

@@ -11,7 +11,7 @@ use tokio::time::timeout;
 
 use crate::api_error::{ApiError, ApiResult, Code, Remedy};
 
-/// How long a request waits for a permit.
+/// How long a request waits for a permit by default.
 const WAIT_MAX: Duration = Duration::from_secs(5);
 /// The number of keys below which a [`KeyLimit`] does not look for unused ones.
 const SWEEP_KEYS_MIN: usize = 256;
@@ -68,6 +68,7 @@ struct Rule {
     /// The cause and the remedy of a refusal.
     message: &'static str,
     remedy: Option<Remedy>,
+    wait_max: Duration,
     refusals: Refusals,
 }
 
@@ -100,6 +101,7 @@ impl Rule {
             capacity: capacity.min(Semaphore::MAX_PERMITS),
             message,
             remedy: None,
+            wait_max: WAIT_MAX,
             refusals: Refusals::default(),
         }
     }
@@ -113,7 +115,7 @@ impl Rule {
         if let Ok(permit) = free.clone().try_acquire_owned() {
             return Ok(permit);
         }
-        match Box::pin(timeout(WAIT_MAX, free.acquire_owned())).await {
+        match Box::pin(timeout(self.wait_max, free.acquire_owned())).await {
             Ok(Ok(permit)) => Ok(permit),
             _ => Err(self.refuse()),
         }
@@ -184,6 +186,12 @@ impl KeyLimit {
     /// Adds a remedy to the message of a refusal.
     pub(crate) fn advising(mut self, remedy: Remedy) -> Self {
         self.rule.remedy = Some(remedy);
+        self
+    }
+
+    /// Changes how long a request waits for a permit.
+    pub(crate) const fn waiting(mut self, wait_max: Duration) -> Self {
+        self.rule.wait_max = wait_max;
         self
     }
 

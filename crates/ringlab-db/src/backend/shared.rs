@@ -1,6 +1,7 @@
 //! A store as its users share it, so that one busy key cannot stall the others.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use ringlab_core::internal::api::{
@@ -15,6 +16,9 @@ use crate::api_error::{ApiError, ApiResult};
 
 /// Maximum number of one key's reads and writes in the store at once.
 const KEY_OPERATIONS_MAX: usize = REQUESTS_MAX / 4;
+/// How long a write waits for its turn on a store that may pause writes. It outlasts a gateway's wait for
+/// a replica that has gone.
+const PAUSED_WRITE_WAIT_MAX: Duration = Duration::from_secs(8);
 
 /// A [`Backend`] that limits each key's operations in progress, and combines those that would
 /// otherwise run one at a time.
@@ -35,7 +39,8 @@ impl Shared {
         Arc::new(Self {
             updates: Updates::new(store.clone()),
             operations: limit("key_operations"),
-            writes: store.may_pause_writes().then(|| limit("key_writes")),
+            writes: (store.may_pause_writes())
+                .then(|| limit("key_writes").waiting(PAUSED_WRITE_WAIT_MAX)),
             store,
             contended: Refusals::default(),
         })

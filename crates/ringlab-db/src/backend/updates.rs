@@ -2,10 +2,11 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use futures_util::future::join_all;
 use ringlab_core::internal::api::{Change, Counted, UpdateQueues};
 use tokio::sync::oneshot;
 
-use super::Backend;
+use super::{Backend, Counts};
 use crate::api_error::{ApiResult, Code};
 
 type Reply = oneshot::Sender<ApiResult<Counted>>;
@@ -35,18 +36,29 @@ impl Updates {
     }
 
     async fn drain(self: Arc<Self>, key: Vec<u8>) {
-        while let Some((change, replies)) = self.next_group(&key) {
-            let results = match &change {
-                Change::Increments(increments) => self.store.increment_all(increments).await,
-                Change::Touch(touch) => {
-                    let renewed = self.store.renew(touch).await;
-                    renewed.map(|deadline| Counted::from_sums(vec![Ok(0); replies.len()], deadline))
-                }
+        while let Some((change, mut replies)) = self.next_group(&key) {
+            let applied = self.apply(&change, replies.len());
+            let results = tokio::select! {
+                biased;
+                // A write that the store is holding back must not go out once nobody waits for it.
+                _ = async { join_all(replies.iter_mut().map(Reply::closed)).await },
+                    if self.store.may_pause_writes() => continue,
+                results = applied => results,
             };
             let results = results.unwrap_or_else(|error| vec![Err(error); replies.len()]);
             for (reply, result) in replies.into_iter().zip(results) {
                 // The caller may have gone.
                 let _ = reply.send(result);
+            }
+        }
+    }
+
+    async fn apply(&self, change: &Change, callers: usize) -> Counts {
+        match change {
+            Change::Increments(increments) => self.store.increment_all(increments).await,
+            Change::Touch(touch) => {
+                let renewed = self.store.renew(touch).await;
+                renewed.map(|deadline| Counted::from_sums(vec![Ok(0); callers], deadline))
             }
         }
     }

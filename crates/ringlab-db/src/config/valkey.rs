@@ -19,15 +19,15 @@ pub struct Options {
     /// The copies, counting the primary's, that a write needs unless the request gives its own `w`. The
     /// default is [`Self::ALL_COPIES`].
     pub w: u32,
-    /// Counts a copy only once it is synced to the append-only file.
-    pub fsync: bool,
-    /// Accepts a server that can forget acknowledged writes: one that evicts keys, or a primary with
-    /// neither an append-only file nor a replica.
+    /// Vouches for the settings that the gateway cannot check: those that only `CONFIG GET` tells, and
+    /// those of replicas that it cannot reach.
+    pub trust_settings: bool,
+    /// Accepts a server whatever its settings, even if it can lose acknowledged writes or evicts keys.
     pub volatile: bool,
 }
 
 impl Options {
-    /// The [`w`](Self::w) with which a write waits for every replica that its shard has or just had.
+    /// The [`w`](Self::w) with which a write waits for every replica that is in sync or just was.
     pub const ALL_COPIES: u32 = u32::MAX;
 
     /// Connects to `url`, and acknowledges a write once its primary and every replica have it.
@@ -37,7 +37,7 @@ impl Options {
             ca_certificate: None,
             identity: None,
             w: Self::ALL_COPIES,
-            fsync: false,
+            trust_settings: false,
             volatile: false,
         }
     }
@@ -47,7 +47,7 @@ impl fmt::Debug for Options {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Options")
             .field("w", &self.w)
-            .field("fsync", &self.fsync)
+            .field("trust_settings", &self.trust_settings)
             .field("volatile", &self.volatile)
             .finish_non_exhaustive()
     }

@@ -89,7 +89,7 @@ impl Gateway {
     }
 
     /// Describes each address that leads elsewhere, with the remedy.
-    pub fn warnings(&self) -> Vec<String> {
+    pub(super) fn address_warnings(&self) -> Vec<String> {
         if self.topology().is_left_behind {
             return vec![LEFT_BEHIND.to_owned()];
         }
@@ -122,7 +122,7 @@ impl Gateway {
                 | Code::Unavailable
         );
         if is_from_server
-            && let Some(warning) = self.warnings().first()
+            && let Some(warning) = self.address_warnings().first()
             && !error.message.contains(warning)
         {
             error.message += &format!("; note that {warning}");

@@ -20,7 +20,7 @@ use super::endpoint::{Address, NODE_TIMEOUT};
 use super::failure::Failure;
 use super::monitor::Monitor;
 use super::pool::{Lane, lock};
-use super::wait::{CHECK_INTERVAL, DEADLINE_MARGIN, Progress, Wait, reply_time};
+use super::wait::{CHECK_INTERVAL, Copies, DEADLINE_MARGIN, Progress, reply_time, test_command};
 
 /// How many batches of a queue are usually in progress. With fewer, the batches are larger.
 const TURNS: usize = 1;
@@ -32,19 +32,10 @@ const CONNECTIONS_MAX: usize = 32;
 /// How often a batch that has no reply is followed by another command.
 const NUDGE_INTERVAL: Duration = Duration::from_millis(500);
 
-/// A queue for each node and wait.
+/// A queue for each node and each `w`.
 pub(super) struct Batches {
     monitor: Arc<Monitor>,
-    queues: Mutex<BTreeMap<(Address, Wait), Arc<Queue>>>,
-}
-
-/// When a write gives up.
-#[derive(Clone, Copy)]
-pub(super) struct Deadlines {
-    /// For the primary to answer.
-    pub(super) reply: Instant,
-    /// For the replicas to confirm.
-    pub(super) copies: Instant,
+    queues: Mutex<BTreeMap<(Address, Copies), Arc<Queue>>>,
 }
 
 pub(super) enum Outcome {
@@ -58,7 +49,7 @@ pub(super) enum Outcome {
 struct Queue {
     monitor: Arc<Monitor>,
     address: Address,
-    wait: Wait,
+    copies: Copies,
     next: Mutex<NextBatch>,
     turns: Semaphore,
     connections: Semaphore,
@@ -73,7 +64,7 @@ struct NextBatch {
 
 struct Write {
     commands: Vec<Cmd>,
-    deadlines: Deadlines,
+    deadline: Instant,
     outcome: oneshot::Sender<Outcome>,
 }
 
@@ -89,18 +80,18 @@ impl Batches {
     pub(super) async fn send(
         &self,
         address: &Address,
-        wait: Wait,
+        copies: Copies,
         commands: &Pipeline,
-        deadlines: Deadlines,
+        deadline: Instant,
     ) -> Outcome {
-        let queue = self.queue(address, wait);
+        let queue = self.queue(address, copies);
         let (sender, mut outcome) = oneshot::channel();
         let number = queue.push(Write {
             commands: commands.cmd_iter().cloned().collect(),
-            deadlines,
+            deadline,
             outcome: sender,
         });
-        let outcome = match timeout_at(deadlines.copies, &mut outcome).await {
+        let outcome = match timeout_at(deadline, &mut outcome).await {
             Ok(outcome) => outcome,
             Err(_) if queue.withdraw(number, &mut outcome) => {
                 let error = RedisError::from(io::Error::from(ErrorKind::TimedOut));
@@ -112,18 +103,26 @@ impl Batches {
         outcome.unwrap_or_else(|error| Outcome::Unanswered(io::Error::other(error).into()))
     }
 
+    /// Returns whether any write has yet to be sent to `address`.
+    pub(super) fn has_unsent(&self, address: &Address, copies: Copies) -> bool {
+        let queues = lock(&self.queues);
+        let mut queues = queues.values();
+        let queue = queues.find(|it| it.copies == copies && it.address == *address);
+        queue.is_some_and(|queue| !lock(&queue.next).writes.is_empty())
+    }
+
     /// Forgets the queues that are not in use.
     pub(super) fn sweep(&self) {
         lock(&self.queues).retain(|_, queue| Arc::strong_count(queue) > 1);
     }
 
-    fn queue(&self, address: &Address, wait: Wait) -> Arc<Queue> {
+    fn queue(&self, address: &Address, copies: Copies) -> Arc<Queue> {
         let mut queues = lock(&self.queues);
-        let queue = queues.entry((address.clone(), wait)).or_insert_with(|| {
+        let queue = queues.entry((address.clone(), copies)).or_insert_with(|| {
             Arc::new(Queue {
                 monitor: self.monitor.clone(),
                 address: address.clone(),
-                wait,
+                copies,
                 next: Mutex::default(),
                 turns: Semaphore::new(TURNS),
                 connections: Semaphore::new(CONNECTIONS_MAX),
@@ -167,10 +166,13 @@ impl Queue {
     async fn send_next(self: Arc<Self>) {
         let _turn = timeout(LINGER_MAX, self.turns.acquire()).await;
         let _permit = self.connections.acquire().await;
+        // The number falls when the address leads to a new primary, so it must not be newer than the
+        // connection, which may lead to the former one.
+        let needed = self.copies.needed(self.monitor.counts(&self.address));
         let (connection, writes) = (self.connect().await, self.take());
         match connection {
             Ok(connection) => {
-                self.run(&connection, writes).await;
+                self.run(&connection, writes, needed).await;
                 connection.release();
             }
             Err(failure) => {
@@ -188,7 +190,7 @@ impl Queue {
         connection.prepare_write(Lane::Exclusive).await?;
         // A wait that is forbidden or disabled must fail before the writes are stored.
         if !connection.may_wait() {
-            let command = self.wait.test_command();
+            let command = test_command();
             let reply = connection.send_one(command.clone(), NODE_TIMEOUT).await?;
             match reply.extract_error() {
                 Ok(_) => connection.allow_waits(),
@@ -204,8 +206,8 @@ impl Queue {
         Ok(connection)
     }
 
-    async fn run(&self, connection: &Lease<'_>, mut writes: Vec<Write>) {
-        let Some(deadline) = writes.iter().map(|write| write.deadlines.reply).max() else {
+    async fn run(&self, connection: &Lease<'_>, mut writes: Vec<Write>, needed: u32) {
+        let Some(deadline) = writes.iter().map(|write| write.deadline).max() else {
             return;
         };
         let (mut commands, mut lengths) = (Pipeline::new(), Vec::with_capacity(writes.len()));
@@ -215,7 +217,7 @@ impl Queue {
                 commands.add_command(command);
             }
         }
-        commands.add_command(self.wait.first_command());
+        commands.add_command(self.copies.first_command(needed));
         connection.expect_blocking(Lane::Exclusive, deadline);
         let mut replies = match send_with_nudges(connection, &commands, deadline).await {
             Ok(replies) => replies.into_iter(),
@@ -226,7 +228,8 @@ impl Queue {
                 return;
             }
         };
-        let progress = Progress::new(self.wait, replies.next_back().unwrap_or(Value::Nil));
+        let reply = replies.next_back().unwrap_or(Value::Nil);
+        let progress = Progress::new(self.copies, needed, reply);
         let own_replies = |length| replies.by_ref().take(length).collect();
         let answered = writes.into_iter().zip(lengths.into_iter().map(own_replies));
         self.finish_wait(connection, answered.collect(), progress)
@@ -247,13 +250,12 @@ impl Queue {
             let cutoff = Instant::now() + DEADLINE_MARGIN;
             let is_finished = |(write, replies): &mut (Write, Vec<Value>)| {
                 let is_refused = replies.iter().any(|it| matches!(it, Value::ServerError(_)));
-                !continues || is_refused || write.deadlines.copies <= cutoff
+                !continues || is_refused || write.deadline <= cutoff
             };
             for (write, replies) in writes.extract_if(.., is_finished) {
                 write.finish(Outcome::Answered(replies, progress.clone()));
             }
-            let Some(deadline) = writes.iter().map(|(write, _)| write.deadlines.copies).min()
-            else {
+            let Some(deadline) = writes.iter().map(|(write, _)| write.deadline).min() else {
                 return;
             };
             let timeout = CHECK_INTERVAL.min(deadline - cutoff);

@@ -1,6 +1,6 @@
 //! A Valkey node's wall clock, by which its keys expire.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use redis::InfoDict;
 
@@ -18,6 +18,12 @@ impl Clock {
     pub(super) fn from_info(info: &InfoDict) -> Self {
         let micros = info.get::<u64>("server_time_usec");
         Self(micros.map(|micros| (micros / 1000, Instant::now())))
+    }
+
+    /// Converts a time by the node's clock. The result is late by the reading's time in transit.
+    pub(super) fn instant_of(self, unix_millis: u64) -> Option<Instant> {
+        let (millis, at) = self.0?;
+        at.checked_sub(Duration::from_millis(millis.saturating_sub(unix_millis)))
     }
 
     pub(super) fn unix_millis(self) -> u64 {

@@ -218,6 +218,10 @@ impl Connections {
 }
 
 impl Lease<'_> {
+    pub(super) const fn address(&self) -> &Address {
+        self.address
+    }
+
     pub(super) fn server(&self) -> &Identity {
         &self.connection.server
     }

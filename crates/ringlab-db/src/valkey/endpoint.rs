@@ -19,7 +19,7 @@ use crate::Error;
 
 /// How long a node may take to accept a connection or to answer a read.
 pub(super) const NODE_TIMEOUT: Duration = Duration::from_secs(3);
-/// How long Valkey waits for copies. It exceeds the period of `appendfsync everysec`.
+/// How long a write with a given `w` waits for replicas that are connected.
 pub(super) const WAIT_TIME: Duration = Duration::from_millis(2500);
 /// How long a connection is idle before a TCP keepalive, which keeps a NAT from forgetting it.
 const KEEPALIVE_TIME: Duration = Duration::from_secs(15);

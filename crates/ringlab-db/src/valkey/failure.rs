@@ -88,7 +88,7 @@ impl Failure {
 
     /// Returns whether a wait for copies has failed because its server is no longer the primary.
     pub(super) fn is_demotion(&self) -> bool {
-        matches!(self.command.as_deref(), Some("WAIT" | "WAITAOF"))
+        self.command.as_deref() == Some("WAIT")
             && (self.has_code("UNBLOCKED") || self.mentions("cannot be used with replica"))
     }
 
@@ -100,6 +100,11 @@ impl Failure {
     /// commands are disabled, or there is no Lua engine.
     pub(super) fn lacks_scripts(&self) -> bool {
         self.lacks(["EVAL", "EVALSHA"]) && self.is_refusal()
+    }
+
+    /// Returns whether an ACL forbids the command, or it is disabled.
+    pub(super) fn lacks_command(&self) -> bool {
+        self.has_code("NOPERM") || self.is_unknown_command()
     }
 
     /// Returns whether an ACL forbids transactions, or the commands are disabled.
@@ -173,8 +178,8 @@ pub(super) fn api_error(failure: impl Into<Failure>) -> ApiError {
         }
         Some(_) if failure.is_demotion() => (
             Code::Unavailable,
-            "a failover or a lost connection interrupted the wait for copies; read the key to see if it \
-             has the write",
+            "a failover or a lost connection interrupted the wait for copies; repeat the write if \
+             storing it twice is harmless",
         ),
         Some(_) if !failure.is_refusal() => (
             Code::Unavailable,

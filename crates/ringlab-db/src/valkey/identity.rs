@@ -3,12 +3,12 @@
 //! A proxy, a DNS name or a virtual IP can lead each new connection to another server. Around a
 //! failover, two servers can both call themselves the primary.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use redis::InfoDict;
 
 /// For how long a replica may hear nothing from its primary, which pings it every 10 seconds by
-/// default. It is shorter than the time for which writes wait for a replica that has gone.
+/// default.
 const SILENCE_SECONDS_MAX: u64 = 11;
 
 /// A server process, as it last described itself.
@@ -22,12 +22,16 @@ pub(super) struct Identity {
     /// Whether the server has been a primary, and so may hold writes of this gateway.
     has_been_primary: bool,
     is_clustered: bool,
+    is_loading: bool,
+    /// Whether this is a replica that is receiving a copy of its primary's data.
+    is_copying: bool,
+    /// The replicas that count towards `min-replicas-to-write`, if the server has that setting.
+    good_replicas: Option<u32>,
     /// Names the server's history of writes. A replica gets a new one when it is promoted.
     replication_id: String,
     /// The replication ID that the server had until it was promoted.
     promoted_from: Option<String>,
     pub(super) described_at: Instant,
-    uptime: Option<Duration>,
 }
 
 impl Identity {
@@ -45,10 +49,12 @@ impl Identity {
             has_lost_link: !is_primary && !is_linked,
             has_been_primary: is_primary,
             is_clustered: info.get("cluster_enabled") == Some(1),
+            is_loading: info.get("loading") == Some(1),
+            is_copying: info.get("master_sync_in_progress") == Some(1),
+            good_replicas: info.get("min_slaves_good_slaves"),
             replication_id: info.get("master_replid").unwrap_or_default(),
             promoted_from: info.get("master_replid2").filter(|_| has_replicated),
             described_at: Instant::now(),
-            uptime: info.get("uptime_in_seconds").map(Duration::from_secs),
         }
     }
 
@@ -66,6 +72,29 @@ impl Identity {
 
     pub(super) const fn is_clustered(&self) -> bool {
         self.is_clustered
+    }
+
+    pub(super) const fn is_loading(&self) -> bool {
+        self.is_loading
+    }
+
+    pub(super) const fn is_copying(&self) -> bool {
+        self.is_copying
+    }
+
+    /// Returns whether the server has `min-replicas-to-write`.
+    pub(super) const fn needs_replicas(&self) -> bool {
+        self.good_replicas.is_some()
+    }
+
+    /// Returns whether this is a primary that refuses writes, because it has no replica at all.
+    pub(super) fn lacks_all_replicas(&self) -> bool {
+        self.is_primary && !self.is_loading && self.good_replicas == Some(0)
+    }
+
+    /// Returns whether this is a replica that receives the writes of `other`.
+    pub(super) fn replicates(&self, other: &Self) -> bool {
+        !self.is_primary && self.replication_id == other.replication_id
     }
 
     pub(super) fn is_same_server(&self, other: &Self) -> bool {
@@ -86,14 +115,6 @@ impl Identity {
     pub(super) fn continues(&self, other: &Self) -> bool {
         let is_successor = self.promoted_from.as_ref() == Some(&other.replication_id);
         self.is_primary && (self.is_same_server(other) || is_successor)
-    }
-
-    /// Returns whether this process has started since `other` was described, to within the second in
-    /// which uptimes are counted.
-    pub(super) fn has_started_since(&self, other: &Self) -> bool {
-        let elapsed = self.described_at.duration_since(other.described_at);
-        let is_shorter = |uptime| uptime <= elapsed + Duration::from_secs(1);
-        self.uptime.is_some_and(is_shorter)
     }
 
     /// Returns whether this server is a primary that requests should not leave for `other`.

@@ -11,7 +11,10 @@ use tokio::time::sleep;
 use super::Gateway;
 use super::address_check::check_not_left_behind;
 use super::read::versions;
+use super::required::DELAY;
 use super::script::NEEDS_SCRIPTS;
+use super::topology::Node;
+use super::wait::Copies;
 use crate::api_error::{ApiError, ApiResult, Code, Remedy};
 use crate::backend::{
     Backend, Counts, KeySizes, KeyState, Shard, Usage, WHOLE_STORE, WriteReport, Writes,
@@ -24,6 +27,42 @@ pub(super) const CONTEXT: &str = "unsupported";
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 impl Gateway {
+    /// Describes why the gateway holds back or refuses writes that `primary` would take.
+    pub(super) fn obstacle(&self, primary: &Node) -> Option<String> {
+        let (address, copies) = (&primary.address, Copies::of(self.options.w));
+        let counts = self.monitor.counts(address);
+        let is_starting = copies == Copies::All && counts.expects_unseen;
+        let lack = copies.lack(address, counts).map(|lack| {
+            if is_starting && counts.online + 1 == counts.required {
+                return format!(
+                    "writes wait for {DELAY:?} after the gateway's start, in case a replica of \
+                     {address} has just been promoted"
+                );
+            }
+            format!("writes wait or fail: {lack}")
+        });
+        self.eviction(primary).or(lack).filter(|_| primary.is_up())
+    }
+
+    /// Fails if the primary of `key` would make room for a value by deleting others.
+    pub(super) fn check_keeps_keys(&self, key: &[u8]) -> ApiResult<()> {
+        let topology = self.topology();
+        match topology.primary_of(key).and_then(|it| self.eviction(it)) {
+            Some(problem) => Err(Code::Unavailable.error(problem)),
+            None => Ok(()),
+        }
+    }
+
+    fn eviction(&self, primary: &Node) -> Option<String> {
+        (primary.evicts && !self.options.volatile).then(|| {
+            format!(
+                "puts and increments are refused, because {} evicts keys when it is full; set \
+                 `maxmemory-policy noeviction` there",
+                primary.address
+            )
+        })
+    }
+
     fn refuse_context(&self) -> ApiError {
         let cause = "the Valkey backend keeps no siblings, so it cannot honour a causal context";
         // Clients fall back to a context after a condition has been refused.
@@ -75,6 +114,9 @@ impl Backend for Gateway {
             if write.context.is_some() {
                 return Err(self.refuse_context());
             }
+            if write.object.is_some() {
+                self.check_keeps_keys(&write.key)?;
+            }
             let etag = self.apply(write).await;
             self.write_log.append(&[token(&write.key)]);
             Ok(Written {
@@ -87,6 +129,7 @@ impl Backend for Gateway {
     fn increment_all<'a>(&'a self, increments: &'a [Increment]) -> BoxFuture<'a, Counts> {
         Box::pin(async move {
             check_read_quorum(increments[0].quorum())?;
+            self.check_keeps_keys(increments[0].key())?;
             let counts = self.add(increments).await;
             self.write_log.append(&[token(increments[0].key())]);
             counts.map_err(|error| self.explain_failed_write(error))
@@ -145,12 +188,12 @@ impl Backend for Gateway {
     fn check_ready(&self) -> ApiResult<()> {
         let topology = self.topology();
         check_not_left_behind(&topology)?;
-        let has_replicas = |node| self.unmet_wait(self.options.w, node).is_none();
-        if topology.serves_all_keys() && topology.primaries().all(has_replicas) {
+        let takes_writes = |node| self.obstacle(node).is_none();
+        if topology.serves_all_keys() && topology.primaries().all(takes_writes) {
             return Ok(());
         }
         Err(Code::Unavailable
-            .error("some slots lack a working primary or replicas")
+            .error("some slots lack replicas, or a primary that works and keeps its keys")
             .advise(Remedy::SeeStatus))
     }
 

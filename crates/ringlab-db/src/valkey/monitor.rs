@@ -17,12 +17,15 @@ use super::identity::Identity;
 use super::pool::lock;
 use super::read_probe::{KEY_PREFIX, probe_reads};
 use super::rejection::AT_MAXCLIENTS;
-use super::server_check::ANOTHER_SERVER;
-use super::topology::{Node, Topology};
+use super::server_check::{ANOTHER_SERVER, MAY_BE_REPLACED};
+use super::shard::Counts;
+use super::shards::Shards;
+use super::topology::{Node, Reads, Topology};
 use crate::Error;
 
 pub(super) struct Monitor {
     pub(super) connections: Connections,
+    pub(super) shards: Shards,
     probing: Probing,
     /// What the cluster's latest redirect of a probe has shown.
     endpoint_type: Mutex<Option<EndpointType>>,
@@ -54,6 +57,7 @@ impl Monitor {
     pub(super) async fn connect(endpoint: Endpoint, probing: Probing) -> Result<Self, Error> {
         let monitor = Self {
             connections: Connections::new(endpoint),
+            shards: Shards::default(),
             probing,
             endpoint_type: Mutex::default(),
             seed_absence: Mutex::default(),
@@ -77,9 +81,17 @@ impl Monitor {
         &self.connections.endpoint
     }
 
-    /// A gateway that waits for no replica uses any primary.
-    pub(super) fn distrusts_restarts(&self) -> bool {
-        self.endpoint().options.w > 1
+    /// Returns whether `server` is a primary that may have a successor. A survey, and a gateway that
+    /// waits for no replica, use any primary.
+    pub(super) fn distrusts(&self, address: &Address, server: &Identity) -> bool {
+        self.probing == Probing::Reads
+            && self.endpoint().options.w > 1
+            && self.shards.may_be_replaced(address, server)
+    }
+
+    /// Returns the numbers of replicas of the node at `address`.
+    pub(super) fn counts(&self, address: &Address) -> Counts {
+        self.shards.counts(&self.topology(), address)
     }
 
     /// Returns the topology as of the last refresh.
@@ -290,7 +302,7 @@ impl Monitor {
     }
 
     /// Returns the reply to `CLUSTER NODES`, with the node's own host filled in.
-    async fn describe(&self, address: &Address) -> RedisResult<String> {
+    pub(super) async fn describe(&self, address: &Address) -> RedisResult<String> {
         let command = cmd("CLUSTER").arg("NODES").clone();
         let reply: String = self.connections.query(address, &command).await?;
         let complete = |line| with_own_host(line, &address.host);
@@ -313,13 +325,12 @@ impl Monitor {
                 self.connections.discard(&node.address);
             }
         }
-        let earlier = self.topology();
-        if self.distrusts_restarts()
-            && let Some(server) = topology.nodes.first().and_then(server_of)
+        if let [node] = &mut topology.nodes[..]
+            && server_of(node).is_some_and(|server| self.distrusts(&node.address, server))
         {
-            topology.distrust_restart(server, &earlier);
+            (node.problem, node.reads) = (Some(MAY_BE_REPLACED.to_owned()), Reads::Untested);
+            topology.ready = false;
         }
-        topology.continue_from(&earlier);
         topology.is_left_behind = if topology.clustered {
             lock(&self.seed_absence).is_left_behind()
         } else {

@@ -4,6 +4,7 @@ use futures_util::future::join_all;
 use redis::{RedisResult, cmd, pipe};
 use ringlab_client::{Migration, SlotOverview, ValkeyStatus};
 
+use super::claim::is_claim;
 use super::scan::check_ready;
 use super::survey::measure;
 use super::topology::Node;
@@ -55,7 +56,9 @@ impl Gateway {
             } else {
                 self.random_keys(node, limit * node.keys / total).await
             };
-            let sizes = measure(&self.monitor, &node.address, keys.map_err(api_error)?).await;
+            let mut keys = keys.map_err(api_error)?;
+            keys.retain(|key| !is_claim(key));
+            let sizes = measure(&self.monitor, &node.address, keys).await;
             sample.extend(sizes.map_err(api_error)?);
         }
         Ok(sample)

@@ -29,7 +29,7 @@ pub(super) enum Lane {
     Reads,
     /// One connection for all writes, which Valkey pauses during a planned failover.
     Writes,
-    /// A connection for each batch of writes that is followed by `WAIT` or `WAITAOF`.
+    /// A connection for each batch of writes that is followed by `WAIT`.
     Exclusive,
 }
 

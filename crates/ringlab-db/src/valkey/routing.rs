@@ -6,28 +6,33 @@
 //! refusals may come from such a proxy, so it does not count as an answer.
 
 use std::io::{self, ErrorKind};
+use std::pin::pin;
 use std::time::Duration;
 
+use futures_util::future::poll_immediate;
 use redis::{Pipeline, RedisError, RedisResult, RetryMethod, Value};
 use tokio::time::error::Elapsed;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::address_check::check_not_left_behind;
-use super::batches::{Deadlines, Outcome};
+use super::batches::Outcome;
 use super::endpoint::{Address, NODE_TIMEOUT};
 use super::failure::Failure;
+use super::line::Ticket;
 use super::pool::Lane;
-use super::wait::{Progress, Wait, reply_time};
-use super::{Gateway, Options, REFRESH_INTERVAL};
-use crate::api_error::ApiResult;
+use super::shards::POLL_INTERVAL;
+use super::slot::slot_of;
+use super::wait::{Copies, DEADLINE_MARGIN, Progress, reply_time};
+use super::{Gateway, api_error};
+use crate::api_error::{ApiResult, Code};
 
-/// How long a request keeps trying. A write that is sent just before then may be answered later.
-const DEADLINE: Duration = Duration::from_secs(10);
+/// How long a gateway keeps trying a request, or waits for its copies. The default timeouts of clients,
+/// batches and shutdown are longer, so that they get the gateway's answer.
+pub const REQUEST_TIME_MAX: Duration = Duration::from_secs(9);
 /// The same for a write to a cluster whose demoted primaries stay paused for 10 seconds.
 const LONG_PAUSE_DEADLINE: Duration = Duration::from_secs(15);
-/// How long a write that waits for all replicas may do that. It outlasts the time for which one that
-/// has gone is still expected, so that the write is delayed instead of failing.
-const ALL_COPIES_DEADLINE: Duration = Duration::from_secs(20);
+/// How often the first write in line looks whether its shard has enough replicas again.
+const HOLD_PAUSE: Duration = Duration::from_millis(50);
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// Redirects to follow without a pause. It is enough for a stale slot map, a slot in migration, and
 /// that migration ending meanwhile.
@@ -39,8 +44,9 @@ pub(super) struct Request<'a> {
     pub(super) key: &'a [u8],
     started: Instant,
     deadline: Instant,
-    /// The copies that a write needs.
-    w: u32,
+    copies: Copies,
+    /// Present for a write.
+    ticket: Option<Ticket<'a>>,
     /// The end of the last write's wait for copies, if it had one.
     pub(super) progress: Option<Progress>,
     /// Whether a write has been sent and not refused.
@@ -75,8 +81,9 @@ impl<'a> Request<'a> {
             gateway,
             key,
             started,
-            deadline: started + DEADLINE,
-            w: gateway.options.w,
+            deadline: started + REQUEST_TIME_MAX,
+            copies: Copies::of(gateway.options.w),
+            ticket: None,
             progress: None,
             may_have_written: false,
             is_repeatable: false,
@@ -91,22 +98,21 @@ impl<'a> Request<'a> {
         w: Option<u32>,
     ) -> ApiResult<Self> {
         let mut request = Self::new(gateway, key);
-        request.w = w.unwrap_or(request.w);
-        if gateway.topology().stays_paused_after_failover() {
+        request.copies = w.map_or(request.copies, Copies::of);
+        let topology = gateway.topology();
+        if topology.stays_paused_after_failover() {
             request.deadline = request.started + LONG_PAUSE_DEADLINE;
         }
-        let deadline = request.copies_deadline();
-        gateway.await_replicas(key, request.w, deadline).await?;
+        let slot = topology.clustered.then(|| slot_of(key));
+        request.ticket = Some(gateway.lines.arrive((request.copies, slot)));
+        request.await_replicas().await?;
         check_not_left_behind(&gateway.topology())?;
-        request.renew_after_wait();
         Ok(request)
     }
 
     /// Returns whether a write would now wait for copies.
     pub(super) fn waits_for_copies(&self) -> bool {
-        let topology = self.gateway.topology();
-        let history = topology.history_of(self.key);
-        self.gateway.wait_for(self.w, history).is_some()
+        self.waits_at(&self.gateway.topology().route(self.key))
     }
 
     /// Runs some reads, one write or one transaction, and returns the replies. It calls `commands` once
@@ -126,12 +132,9 @@ impl<'a> Request<'a> {
                 Ok(replies) => return Ok(replies),
                 Err(failure) => failure,
             };
-            if failure.is_demotion() {
-                self.renew_after_wait();
-            }
             if !(is_transient(&failure.error)
                 || failure.is_demotion()
-                || self.awaits_replica(&failure))
+                || self.awaits_replica(&failure, &address))
                 || self.has_unanswered_write
                 || (self.may_have_written && !self.is_repeatable)
                 || Instant::now() + 2 * RETRY_PAUSE >= self.deadline
@@ -144,22 +147,60 @@ impl<'a> Request<'a> {
             redirects += 1;
             if redirect.is_none() {
                 redirects = 0;
-                sleep(RETRY_PAUSE).await;
+                if Box::pin(self.pause(RETRY_PAUSE)).await.is_err() {
+                    return Err(failure);
+                }
             }
         }
     }
 
-    fn copies_deadline(&self) -> Instant {
-        match self.w {
-            Options::ALL_COPIES => self.started + ALL_COPIES_DEADLINE,
-            _ => self.deadline,
+    /// Holds a write back while its shard has too few replicas, so that it is neither stored in vain
+    /// nor ties up a connection.
+    async fn await_replicas(&mut self) -> ApiResult<()> {
+        let (mut has_waited, mut turn) = (false, self.wait_for_turn().await);
+        loop {
+            let topology = self.gateway.topology();
+            let primary = topology.primary_of(self.key).filter(|node| node.is_up());
+            let counts = primary.map(|node| (node, self.gateway.monitor.counts(&node.address)));
+            let lack = |(node, counts)| Some((self.copies.lack(node, counts)?, counts));
+            let Some((lack, counts)) = counts
+                .map(|(it, counts)| (&it.address, counts))
+                .and_then(lack)
+            else {
+                return turn.map_err(|elapsed| api_error(RedisError::from(timed_out(elapsed))));
+            };
+            let is_late = Instant::now() + DEADLINE_MARGIN >= self.deadline;
+            let remedy = match self.copies {
+                Copies::Replicas(needed) if !has_waited && counts.expected() < needed => {
+                    "lower w, or start or add a replica"
+                }
+                Copies::Replicas(_) if is_late => "start the replica that has gone, or lower w",
+                Copies::All if is_late => {
+                    "start the replicas that have gone, or restart this gateway if they have been removed"
+                }
+                _ => {
+                    (has_waited, turn) = (true, Box::pin(self.pause(HOLD_PAUSE)).await);
+                    continue;
+                }
+            };
+            return Err(Code::QuorumUnreachable.error(format!("{lack}; {remedy}")));
         }
     }
 
-    /// Leaves time for a few attempts after a wait for replicas that has outlasted the deadline.
-    fn renew_after_wait(&mut self) {
-        let renewed = self.copies_deadline().min(Instant::now() + NODE_TIMEOUT);
-        self.deadline = self.deadline.max(renewed);
+    /// Waits before the next attempt. A write does that in line, so that no later one overtakes it.
+    async fn pause(&mut self, time: Duration) -> Result<(), Elapsed> {
+        if let Some(ticket) = &mut self.ticket {
+            ticket.hold();
+        }
+        sleep(time).await;
+        self.wait_for_turn().await
+    }
+
+    async fn wait_for_turn(&self) -> Result<(), Elapsed> {
+        match self.ticket.as_ref().filter(|ticket| ticket.is_in_line()) {
+            Some(ticket) => Box::pin(timeout_at(self.deadline, ticket.wait_for_turn())).await,
+            None => Ok(()),
+        }
     }
 
     /// Returns where to go next, if `failure` is a redirect from `sender` that can be followed at once.
@@ -187,16 +228,13 @@ impl<'a> Request<'a> {
     }
 
     /// Returns whether `min-replicas-to-write` has refused a write because a replica has only just gone.
-    fn awaits_replica(&self, failure: &Failure) -> bool {
+    fn awaits_replica(&self, failure: &Failure, address: &Address) -> bool {
         if !failure.has_code("NOREPLICAS") {
             return false;
         }
-        let may_be_unnoticed = self.started.elapsed() < 2 * REFRESH_INTERVAL;
-        let topology = self.gateway.topology();
-        topology.history_of(self.key).is_some_and(|history| {
-            let online = history.online;
-            online.before_disruption() > 0 || (may_be_unnoticed && online.expected() > 0)
-        })
+        let may_be_unnoticed = self.started.elapsed() < 2 * POLL_INTERVAL;
+        let counts = self.gateway.monitor.counts(address);
+        counts.returning > 0 || (may_be_unnoticed && counts.online > 0)
     }
 
     async fn attempt(
@@ -221,7 +259,7 @@ impl<'a> Request<'a> {
                 self.read(address, &pipeline, Lane::Reads).await?
             }
             Access::PausableRead => self.read(address, &pipeline, Lane::Writes).await?,
-            Access::Write => self.write(address, &pipeline).await?,
+            Access::Write => self.write_in_turn(address, &pipeline).await?,
         };
         let (mut values, mut refused_asking) = (Vec::new(), None);
         for (index, (command, reply)) in pipeline.cmd_iter().zip(replies).enumerate() {
@@ -248,6 +286,9 @@ impl<'a> Request<'a> {
         {
             return Err(failure);
         }
+        if let (Access::Write, Some(ticket)) = (access, &mut self.ticket) {
+            ticket.note_success();
+        }
         Ok(values)
     }
 
@@ -271,6 +312,27 @@ impl<'a> Request<'a> {
         timeout_at(self.deadline, read).await.map_err(timed_out)?
     }
 
+    /// Writes, and tells the line as soon as the commands are queued.
+    async fn write_in_turn(
+        &mut self,
+        address: &Address,
+        commands: &Pipeline,
+    ) -> Result<Vec<Value>, Failure> {
+        let mut ticket = self.ticket.take();
+        let result = {
+            let mut write = pin!(self.write(address, commands));
+            match poll_immediate(&mut write).await {
+                Some(result) => result,
+                None => {
+                    ticket.iter_mut().for_each(Ticket::note_sent);
+                    write.await
+                }
+            }
+        };
+        self.ticket = ticket;
+        result
+    }
+
     async fn write(
         &mut self,
         address: &Address,
@@ -278,15 +340,12 @@ impl<'a> Request<'a> {
     ) -> Result<Vec<Value>, Failure> {
         debug_assert!(!self.has_unanswered_write);
         self.progress = None;
-        let Some(wait) = self.wait_at(address) else {
+        let (batches, copies) = (&self.gateway.batches, self.copies);
+        // Writes that were queued while the shard still required a replica must go first.
+        if !self.waits_at(address) && !batches.has_unsent(address, copies) {
             return Ok(self.write_without_wait(address, commands).await?);
-        };
-        let deadlines = Deadlines {
-            reply: self.deadline,
-            copies: self.copies_deadline(),
-        };
-        let batches = &self.gateway.batches;
-        match batches.send(address, wait, commands, deadlines).await {
+        }
+        match batches.send(address, copies, commands, self.deadline).await {
             Outcome::Unsent(failure) => Err(failure),
             Outcome::Unanswered(error) => {
                 (self.may_have_written, self.has_unanswered_write) = (true, true);
@@ -299,12 +358,9 @@ impl<'a> Request<'a> {
         }
     }
 
-    /// Returns what a write to `address` must wait for. Each attempt can reach another shard.
-    fn wait_at(&self, address: &Address) -> Option<Wait> {
-        let topology = self.gateway.topology();
-        let history = topology.history_at(address);
-        let history = history.or_else(|| topology.history_of(self.key));
-        self.gateway.wait_for(self.w, history)
+    /// Returns whether a write to `address` must wait for copies. Each attempt can reach another shard.
+    fn waits_at(&self, address: &Address) -> bool {
+        self.copies.needed(self.gateway.monitor.counts(address)) > 0
     }
 
     async fn write_without_wait(

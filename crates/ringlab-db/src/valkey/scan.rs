@@ -11,6 +11,7 @@ use ringlab_core::internal::api::{Content, Entry, Page, Scan};
 use ringlab_core::ring::hash::token;
 
 use super::address_check::check_not_left_behind;
+use super::claim::is_claim;
 use super::keys::CONTEXT;
 use super::monitor::Monitor;
 use super::topology::{Node, Topology};
@@ -56,6 +57,7 @@ impl Gateway {
             check_unchanged(&self.monitor, &topology).await?;
             next = None;
         }
+        keys.retain(|key| !is_claim(key));
         let entries = try_join_all(keys.into_iter().map(|key| self.entry(key, scan))).await?;
         Ok(Page {
             entries: entries.into_iter().flatten().collect(),

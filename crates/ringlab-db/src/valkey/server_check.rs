@@ -12,8 +12,9 @@ use super::endpoint::NODE_TIMEOUT;
 use super::monitor::Monitor;
 use super::topology::{Node, Topology};
 
-pub(super) const RESTARTED_ALONE: &str = "it has restarted without its replicas, one of which may have \
-    taken its place; make it a replica or give it one, or restart this gateway if it is the right primary";
+pub(super) const MAY_BE_REPLACED: &str = "it has fewer replicas than its min-replicas-to-write, so one \
+    of them may have taken its place; if so, make it a replica, and otherwise start its replicas or lower \
+    that setting";
 pub(super) const ANOTHER_SERVER: &str =
     "another server answers at its address; check the addresses that the cluster announces";
 const LOST_LINK: &str = "it is a replica that has lost its link to the primary, so its values may be \
@@ -26,9 +27,8 @@ impl Monitor {
         if topology.clustered && !topology.has_server(server) {
             return Box::pin(check_membership(connection, &topology)).await;
         }
-        let is_restart = |node: &Node| node.history.is_restart(server);
-        if self.distrusts_restarts() && topology.primaries().any(is_restart) {
-            return Err(io::Error::other(RESTARTED_ALONE).into());
+        if self.distrusts(connection.address(), server) {
+            return Err(io::Error::other(MAY_BE_REPLACED).into());
         }
         Ok(())
     }

@@ -10,6 +10,7 @@ use futures_util::future::try_join_all;
 use redis::{Pipeline, pipe};
 use ringlab_core::internal::api::{Content, Entry, Page, Scan, SortedKeys};
 
+use super::claim::is_claim;
 use super::endpoint::Address;
 use super::expiry::MISSING;
 use super::listings::{ListingId, Progress, Step};
@@ -64,7 +65,8 @@ impl Gateway {
                 };
                 let command = scan_command(scan, cursor, STEP_KEYS);
                 let reply = self.monitor.connections.query(&address, &command).await;
-                let (next, keys): (u64, Vec<Vec<u8>>) = reply.map_err(api_error)?;
+                let (next, mut keys): (u64, Vec<Vec<u8>>) = reply.map_err(api_error)?;
+                keys.retain(|key| !is_claim(key));
                 ApiResult::Ok(((next != 0).then_some(next), keys))
             }
         };

@@ -8,8 +8,7 @@ use super::clock::Clock;
 use super::endpoint::Address;
 use super::expiry::ExpiryCommand;
 use super::identity::Identity;
-use super::replicas::Replicas;
-use super::server_check::RESTARTED_ALONE;
+use super::replica::Replica;
 use super::slot::{SLOTS, slot_of};
 
 /// Enough to find a key even for a node that has one slot.
@@ -26,9 +25,6 @@ pub(crate) struct Topology {
     pub(crate) description: String,
     /// Whether the address in the URL has moved to other data, so that the gateway refuses requests.
     pub(super) is_left_behind: bool,
-    /// The previous primaries of slots that are now unassigned. During a failover, a node that has
-    /// learned of the demotion but not of the promotion lists the shard's slots as unassigned.
-    former_primaries: Vec<Node>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -54,18 +50,19 @@ pub(crate) struct Node {
     pub(crate) commands: u64,
     /// The replicas that are connected.
     pub(crate) replicas: u32,
-    pub(super) history: Replicas,
     pub(crate) problem: Option<String>,
     pub(super) reads: Reads,
     /// Whether the node that described the cluster cannot reach this one.
     is_suspected: bool,
+    /// When that node last heard from this one, in Unix milliseconds.
+    pub(super) pong_received: u64,
     /// Changes when the node restarts.
     pub(super) run_id: String,
     pub(super) clock: Clock,
     pub(super) version: Vec<u32>,
-    pub(super) has_aof: bool,
-    /// The `maxmemory-policy`, if it makes the node evict keys.
-    pub(super) eviction: Option<String>,
+    pub(super) is_loading: bool,
+    /// Whether it deletes keys when it is full.
+    pub(super) evicts: bool,
     /// Whether the node has described itself as a primary.
     pub(super) is_primary: bool,
 }
@@ -94,7 +91,6 @@ impl Topology {
             nodes,
             description,
             is_left_behind: false,
-            former_primaries: Vec::new(),
         }
     }
 
@@ -145,82 +141,25 @@ impl Topology {
         self.nodes.iter().find(|node| node.serves(slot))
     }
 
-    /// Returns each shard's current primary, or its previous primary if its slots are unassigned.
-    fn known_primaries(&self) -> impl Iterator<Item = &Node> {
-        self.primaries().chain(&self.former_primaries)
+    pub(super) fn node_at(&self, address: &Address) -> Option<&Node> {
+        self.nodes.iter().find(|node| node.address == *address)
     }
 
-    /// Returns the current and recent replica counts of the shard that holds `key`. They remain
-    /// available during a failover, while the shard's slots are unassigned.
-    pub(super) fn history_of(&self, key: &[u8]) -> Option<&Replicas> {
-        let slot = slot_of(key);
-        let primary = self.known_primaries().find(|node| node.serves(slot));
-        primary.map(|node| &node.history)
+    pub(super) fn addresses(&self) -> Vec<Address> {
+        self.nodes.iter().map(|node| node.address.clone()).collect()
     }
 
-    /// Returns the same for the shard of the node at `address`. A redirect can lead to a replica that
-    /// has just been promoted, or to a primary that is importing its first slot.
-    pub(super) fn history_at(&self, address: &Address) -> Option<&Replicas> {
-        let mut nodes = self.known_primaries().chain(&self.nodes);
-        let node = nodes.find(|node| node.address == *address)?;
-        let primary = match &node.replica_of {
-            Some(id) => self.known_primaries().find(|other| other.id == *id)?,
-            None => node,
+    /// Returns how many replicas the shard of the node at `address` has. A cluster also lists those that
+    /// are down.
+    pub(super) fn replicas_in_shard_of(&self, address: &Address) -> u32 {
+        let Some(node) = self.node_at(address) else {
+            return 0;
         };
-        Some(&primary.history)
-    }
-
-    /// Marks a primary as down for as long as it has had no replica since it restarted.
-    pub(super) fn distrust_restart(&mut self, server: &Identity, earlier: &Self) {
-        if let ([node], [before]) = (&mut self.nodes[..], &earlier.nodes[..])
-            && node.is_up()
-            && node.replicas == 0
-            && before.history.is_restart(server)
-        {
-            (node.problem, node.reads) = (Some(RESTARTED_ALONE.to_owned()), Reads::Untested);
-            self.ready = false;
-        }
-    }
-
-    /// Carries over each shard's history of replicas from the `earlier` topology.
-    pub(super) fn continue_from(&mut self, earlier: &Self) {
-        let reached = self.primaries().filter(|node| node.is_up()).count();
-        let is_cut_off = 2 * reached <= self.primaries().count();
-        for index in 0..self.nodes.len() {
-            let Some(before) = self.find_earlier_primary(&self.nodes[index], earlier) else {
-                continue;
-            };
-            let node = &mut self.nodes[index];
-            if !node.is_up() {
-                node.history.suspend(&before.history);
-                continue;
-            }
-            node.history.continue_from(&before.history);
-            // The rest of the cluster may be promoting a replica, before this side notices the partition.
-            if is_cut_off {
-                node.history.prolong_grace();
-            }
-        }
-        let known = || earlier.known_primaries();
-        let is_unassigned = |&[slot, _]: &[u16; 2]| !self.primaries().any(|node| node.serves(slot));
-        let lacks_successor = |node: &&Node| node.slots.first().is_some_and(is_unassigned);
-        self.former_primaries = known().filter(lacks_successor).cloned().collect();
-    }
-
-    /// Returns the primary that the shard of `node` had in the `earlier` topology, unless `node` is a
-    /// replica.
-    fn find_earlier_primary<'a>(&self, node: &Node, earlier: &'a Self) -> Option<&'a Node> {
-        let predecessor = || {
-            let &[slot, _] = node.slots.first()?;
-            let owner = earlier.known_primaries().find(|it| it.serves(slot))?;
-            // An owner that keeps other slots has only handed one to another shard.
-            let is_replaced = !self.primaries().any(|it| it.id == owner.id);
-            is_replaced.then_some(owner)
-        };
-        let without_slots = || earlier.node(&node.id).filter(|it| it.replica_of.is_none());
-        let same_node = earlier.known_primaries().find(|it| it.id == node.id);
-        let primary = same_node.or_else(predecessor).or_else(without_slots);
-        primary.filter(|_| node.replica_of.is_none())
+        let primary = node.replica_of.as_ref().and_then(|id| self.node(id));
+        let primary = primary.unwrap_or(node);
+        let follows = |other: &&Node| other.replica_of.as_ref() == Some(&primary.id);
+        let listed = self.nodes.iter().filter(follows).count() as u32;
+        listed.max(primary.replicas)
     }
 
     pub(super) fn clock_of(&self, key: &[u8]) -> Clock {
@@ -318,7 +257,7 @@ impl Node {
     /// Parses a line of the reply to `CLUSTER NODES`.
     pub(super) fn parse(line: &str) -> Option<Self> {
         let fields: Vec<_> = line.split_whitespace().collect();
-        let [id, address, flags, primary, _, _, _, _, slots @ ..] = fields.as_slice() else {
+        let [id, address, flags, primary, _, pong, _, _, slots @ ..] = fields.as_slice() else {
             return None;
         };
         let announced = Announcement::parse(address)?;
@@ -338,6 +277,7 @@ impl Node {
             replica_of: (*primary != "-").then(|| (*primary).to_owned()),
             slots: slots.iter().filter_map(range).collect(),
             is_suspected: flags.split(',').any(|flag| flag.starts_with("fail")),
+            pong_received: pong.parse().unwrap_or_default(),
             problem: failure.map(|flag| format!("the cluster has flagged it `{flag}`")),
             ..Self::default()
         })
@@ -352,19 +292,16 @@ impl Node {
             .unwrap_or_default();
         self.bytes = info.get("used_memory").unwrap_or_default();
         self.commands = info.get("total_commands_processed").unwrap_or_default();
-        self.replicas = info.get("connected_slaves").unwrap_or_default();
-        self.history = Replicas::new(server, info);
+        self.replicas = Replica::all_in(info).len() as u32;
         server.run_id().clone_into(&mut self.run_id);
         self.version = text("redis_version")
             .split('.')
             .flat_map(str::parse)
             .collect();
-        self.has_aof = text("aof_enabled") == "1";
-        let has_limit = info.get::<u64>("maxmemory") != Some(0);
-        let policy = info.get::<String>("maxmemory_policy");
-        self.eviction = policy.filter(|policy| has_limit && policy != "noeviction");
+        self.is_loading = server.is_loading();
+        self.evicts = evicts(info);
         self.is_primary = server.is_primary();
-        if text("loading") == "1" {
+        if self.is_loading {
             self.problem = Some("it is loading its data".into());
         } else if !self.is_primary && !self.slots.is_empty() {
             self.problem = Some("it is a replica, and accepts no writes".into());
@@ -403,5 +340,8 @@ impl Node {
     }
 }
 
-#[cfg(test)]
-mod tests;
+/// Returns whether a node deletes keys when it is full. The policy has no effect without a limit.
+pub(super) fn evicts(info: &InfoDict) -> bool {
+    let policy = info.get::<String>("maxmemory_policy");
+    info.get::<u64>("maxmemory") != Some(0) && policy.is_some_and(|it| it != "noeviction")
+}

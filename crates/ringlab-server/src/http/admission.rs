@@ -7,7 +7,7 @@ use axum::http::{HeaderValue, Method, header};
 use axum::response::{IntoResponse, Response};
 use ringlab_core::internal::api::Conditions;
 
-use super::{App, conditions, keys};
+use super::{App, conditions, duplicates, keys};
 use crate::access::Permission;
 use crate::http_error::ErrorBody;
 
@@ -19,11 +19,13 @@ pub(super) struct Admission<'a> {
     started: Instant,
     /// The conditions of a read, which apply to its response.
     conditions: Option<Conditions>,
+    /// The id of a write that another process may have got too.
+    shared_id: Option<HeaderValue>,
 }
 
 impl<'a> Admission<'a> {
     /// Checks a request for `route`. If it must not run, also returns the response to finish it with.
-    pub(super) fn begin(
+    pub(super) async fn begin(
         app: &'a App,
         route: &'a str,
         request: &mut Request,
@@ -34,11 +36,16 @@ impl<'a> Admission<'a> {
             method: request.method().clone(),
             started: Instant::now(),
             conditions: None,
+            shared_id: None,
         };
         if route == keys::ROUTE {
             app.scheduler.note_single_request(admission.started);
         }
-        let refusal = admission.check(request);
+        let mut refusal = admission.check(request);
+        if let Some(id) = admission.shared_id.take().filter(|_| refusal.is_none()) {
+            let checked = duplicates::check_other_processes(&app.store, id).await;
+            refusal = checked.err().map(|it| ErrorBody::from(it).into_response());
+        }
         (admission, refusal)
     }
 
@@ -54,6 +61,7 @@ impl<'a> Admission<'a> {
                 .recent_requests
                 .check(request.headers())
                 .and(permission);
+            self.shared_id = duplicates::id_from_browser(request);
         }
         match permission {
             Ok(Permission::Full) => {}

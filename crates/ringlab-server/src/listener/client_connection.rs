@@ -2,14 +2,22 @@
 
 use std::future::poll_fn;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
+use futures_util::FutureExt;
 use ringlab_db::internal::backend::Usage;
-use tokio::io::ReadBuf;
+use tokio::io::{Interest, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::sync::{OwnedSemaphorePermit, watch};
+use tokio::time::sleep;
 
 use super::pool::{Activity, Pools, Slot, lock};
 use crate::http_error::{ApiResult, Code};
+
+/// How often a request in progress looks whether its client has closed the connection.
+const CLOSE_CHECK_INTERVAL: Duration = Duration::from_millis(20);
+/// How long a request may take whose client has closed its side together with the request.
+const HALF_CLOSED_TIME_MAX: Duration = Duration::from_secs(1);
 
 /// A connection. A watch, and a request for the metrics, carry theirs as an extension.
 #[derive(Clone)]
@@ -55,6 +63,24 @@ impl Shared {
             place.share = Some(pool.read_token.enter_now(&self.activity).ok_or_else(full)?);
         }
         Ok(())
+    }
+
+    /// Waits until the client of a request that has just begun has gone. Some clients, such as `nc -N`,
+    /// close their side at once and still read the answer. They look the same, and so get a little time.
+    pub(super) async fn abandoned(&self) {
+        sleep(CLOSE_CHECK_INTERVAL).await;
+        if self.is_closed() {
+            return sleep(HALF_CLOSED_TIME_MAX).await;
+        }
+        // Unread input, such as TLS's farewell, keeps the socket ready, so this cannot wait for an event.
+        while !self.is_closed() {
+            sleep(CLOSE_CHECK_INTERVAL).await;
+        }
+    }
+
+    fn is_closed(&self) -> bool {
+        let readiness = lock(&self.socket).ready(Interest::READABLE).now_or_never();
+        matches!(readiness, Some(Ok(ready)) if ready.is_read_closed())
     }
 }
 

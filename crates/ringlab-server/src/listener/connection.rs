@@ -1,12 +1,11 @@
 //! Serves HTTP/1.1 on one connection.
 
-use std::convert::Infallible;
-use std::io;
+use std::io::{self, ErrorKind};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use futures_util::{FutureExt, StreamExt};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -99,11 +98,19 @@ impl Connection {
                 let connection = ClientConnection(self.shared.clone());
                 request.extensions_mut().insert(connection);
             }
-            let response = self.gate.call(request, admission);
-            response.map(|response| {
+            let may_hold_back = self.gate.may_hold_back(&request);
+            async move {
+                let response = tokio::select! {
+                    biased;
+                    // Sent later, such a write could undo the next one of its client.
+                    () = self.shared.abandoned(), if may_hold_back => {
+                        return Err(io::Error::from(ErrorKind::ConnectionAborted));
+                    }
+                    response = self.gate.call(request, admission) => response,
+                };
                 self.timeouts.on_response(&response);
-                Ok::<_, Infallible>(response)
-            })
+                Ok(response)
+            }
         });
         let mut http = http1::Builder::new()
             .timer(HeadTimer(self.timeouts.clone()))

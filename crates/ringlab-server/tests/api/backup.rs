@@ -3,7 +3,7 @@
 use std::io;
 
 use ringlab_server::Database;
-use ringlab_testkit::Node;
+use ringlab_testkit::{DURABLE, Node};
 use tokio::runtime::Runtime;
 
 use crate::harness::TestServer;
@@ -37,7 +37,7 @@ fn a_backup_restores_siblings_and_content_types_in_another_cluster() {
 #[test]
 #[ignore = "needs other servers"]
 fn a_database_on_valkey_advises_no_prefix() {
-    let node = Node::start(&["--appendonly", "yes"]);
+    let node = Node::start(&DURABLE);
     Runtime::new().unwrap().block_on(async {
         let db = Database::connect(node.url()).await.unwrap();
         for (command, key) in [("RPUSH", "queue"), ("SET", "")] {

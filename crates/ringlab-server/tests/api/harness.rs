@@ -78,7 +78,7 @@ impl TestServer {
     }
 
     #[track_caller]
-    pub(crate) fn assert_cannot_start(&self, reason: &str) {
+    pub(crate) fn assert_cannot_start(&self, reason: &str) -> String {
         let error = self
             .runtime
             .block_on(Server::start(self.config.clone()))
@@ -89,6 +89,7 @@ impl TestServer {
             !message.split(' ').any(|word| word.starts_with("--")),
             "{message}"
         );
+        message
     }
 
     pub(crate) fn begin_shutdown(&mut self) {

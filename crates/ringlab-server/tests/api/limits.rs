@@ -57,14 +57,14 @@ fn the_documented_limits_are_those_that_count_their_refusals() {
 
 mod real_services {
     use ringlab_server::valkey::Options;
-    use ringlab_testkit::Node;
+    use ringlab_testkit::{DURABLE, Node};
 
     use super::*;
 
     #[test]
     #[ignore = "needs other servers"]
     fn a_gateway_counts_the_refusals_of_its_own_limits() {
-        let node = Node::start(&["--appendonly", "yes"]);
+        let node = Node::start(&DURABLE);
         let gateway = TestServer::with(1, |config| config.backend = Some(Options::new(node.url())));
         let own = &limits_of(&gateway) - &limits_of(&TestServer::new(1));
         assert_eq!(Vec::from_iter(own), GATEWAY_LIMITS);

@@ -2,13 +2,15 @@
 
 mod cluster;
 mod single;
-mod volatility;
+mod requirements;
 mod relay;
 mod network;
 mod resending;
 mod pauses;
 mod failovers;
 mod replication;
+mod held_writes;
+mod duplicates;
 mod two_primaries;
 mod stale_servers;
 mod moved_address;
@@ -28,12 +30,16 @@ mod shards;
 use std::fs;
 use std::net::TcpStream;
 use std::path::Path;
+use std::time::Duration;
 
 use ringlab_server::valkey::Options;
-use ringlab_testkit::Node;
+use ringlab_testkit::{DURABLE, Node};
 
 use crate::client::{Response, head};
 use crate::harness::TestServer;
+
+/// Longer than a gateway needs to notice a change on a node.
+const NOTICE_TIME: Duration = Duration::from_millis(2500);
 
 /// Returns the default options with `volatile` set, so that the gateway accepts a Valkey server
 /// that has no append-only file.
@@ -45,6 +51,19 @@ pub(crate) fn volatile(url: impl Into<String>) -> Options {
 
 fn gateway(url: String) -> TestServer {
     TestServer::with(1, |config| config.backend = Some(volatile(url)))
+}
+
+/// Starts a gateway with the default options.
+fn strict_gateway(node: &Node) -> TestServer {
+    TestServer::with(1, |config| config.backend = Some(Options::new(node.url())))
+}
+
+/// Starts a primary and two replicas, with the settings that a gateway requires.
+fn durable_shard() -> [Node; 3] {
+    let options = [&DURABLE[..], &["--min-replicas-to-write", "1"]].concat();
+    let nodes = [(); 3].map(|()| Node::start(&options));
+    nodes[1..].iter().for_each(|node| node.follow(&nodes[0]));
+    nodes
 }
 
 /// Starts a gateway on the keys in a file, whose lines hold a key and a value in hexadecimal.

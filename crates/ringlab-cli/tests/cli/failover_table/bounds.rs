@@ -38,12 +38,14 @@ fn may_lose_writes(Cell { layout, fault, w }: Cell) -> bool {
 /// Returns how often each client may fail.
 fn failures_per_client(Cell { layout, fault, w }: Cell) -> u32 {
     match fault {
-        Fault::LostReplica => u32::from(w == Some(2)),
+        Fault::LostReplica if w == Some(1) || layout.has_sentinel() => 0,
+        Fault::LostReplica if layout == Layout::Cluster => u32::from(w == Some(2)),
         // A balancer without a gateway, and a `w` without its replica, fail a request at once.
         _ if layout.has_sidecars() => 16,
-        Fault::KilledPrimary if w == Some(2) => 16,
+        Fault::KilledPrimary | Fault::LostReplica if w == Some(2) => 16,
         Fault::PlannedFailover if !layout.has_sentinel() => 0,
-        // Otherwise only a broken connection does. A request retries for 10 seconds.
+        // Otherwise only a broken connection does, or a primary without its only replica.
+        // A request retries for 9 seconds.
         _ => 3,
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::thread::sleep;
 use std::time::Duration;
 
-use ringlab_testkit::{Cluster, Haproxy, Node};
+use ringlab_testkit::{Cluster, DURABLE, Haproxy, Host, Node};
 
 use crate::docs::{OPERATIONS, block};
 use crate::support::{Server, wait_until};
@@ -12,14 +12,13 @@ use crate::support::{Server, wait_until};
 const VALKEY_PAGE: &str = include_str!("../../../../../docs/operations/valkey.md");
 /// The pause between the steps of a failover, in which HAProxy and the gateway notice the last step.
 const STEP_TIME: Duration = Duration::from_secs(3);
-/// Longer than a write waits for a replica that has gone, with the default settings.
-const LONG_TIME: Duration = Duration::from_secs(22);
-/// Shorter than a write waits for it with any other.
-const SHORT_TIME: Duration = Duration::from_secs(5);
+/// How long a lost replica stays away, or a restarted primary runs as a second one. It is longer than
+/// writes wait for a replica that they can do without.
+const FAULT_TIME: Duration = Duration::from_secs(7);
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Layout {
-    /// A gateway to a fixed server, which has a replica and an append-only file.
+    /// A gateway to a fixed server, which has a replica.
     OneServer,
     /// A gateway beside a primary and another beside its replica, behind an HTTP load balancer.
     Sidecars,
@@ -57,8 +56,6 @@ pub(super) enum Fault {
 
 pub(super) struct Deployment {
     layout: Layout,
-    /// How long a lost replica stays away, or a restarted primary runs as a second one.
-    fault_time: Duration,
     gateways: Vec<Server>,
     haproxy: Option<Haproxy>,
     sentinel: Option<Node>,
@@ -68,26 +65,24 @@ pub(super) struct Deployment {
 
 impl Deployment {
     pub(super) fn start(layout: Layout, w: Option<u32>) -> Self {
-        let nodes = start_nodes(layout);
+        let nodes = start_nodes(layout, w);
         let sentinel = layout
             .has_sentinel()
             .then(|| Node::start_sentinel(&nodes[0]));
-        let ports = Vec::from_iter(nodes.iter().map(|node| node.port));
-        let mut haproxy = valkey_proxy(layout).map(|section| Haproxy::start(&section, &ports));
-        let gateway = |port: u16| {
-            let url = nodes[0]
-                .url()
-                .replace(&nodes[0].address(), &format!("127.0.0.1:{port}"));
-            let mut gateway = Server::new(&["--backend", &url]);
+        let addresses = Vec::from_iter(nodes.iter().map(Node::address));
+        let mut haproxy = valkey_proxy(layout).map(|section| Haproxy::start(&section, &addresses));
+        let gateway = |address: &str| {
+            let mut gateway = strict_gateway(&nodes[0].url().replace(&addresses[0], address));
             gateway.args.extend(w.map(|w| format!("--backend-w={w}")));
             gateway
         };
-        let mut gateways = vec![gateway(haproxy.as_ref().map_or(ports[0], |it| it.port))];
+        let front = haproxy.as_ref().map(Haproxy::address);
+        let mut gateways = vec![gateway(&front.unwrap_or_else(|| addresses[0].clone()))];
         gateways[0].restart();
         if layout.has_sidecars() {
-            for &port in &ports[1..] {
+            for address in &addresses[1..] {
                 // This one is not ready, because its server is a replica.
-                let mut other = gateway(port);
+                let mut other = gateway(address);
                 other.spawn();
                 other.read_url();
                 gateways.push(other);
@@ -96,7 +91,6 @@ impl Deployment {
         }
         Self {
             layout,
-            fault_time: if w.is_none() { LONG_TIME } else { SHORT_TIME },
             gateways,
             haproxy,
             sentinel,
@@ -108,7 +102,7 @@ impl Deployment {
     pub(super) fn url(&self) -> String {
         match &self.haproxy {
             Some(balancer) if self.layout.has_sidecars() => {
-                format!("http://127.0.0.1:{}", balancer.port)
+                format!("http://{}", balancer.address())
             }
             _ => self.gateways[0].url.clone(),
         }
@@ -137,7 +131,7 @@ impl Deployment {
     /// Returns how often HAProxy has taken node 0 back.
     pub(super) fn returns_of_first_primary(&self) -> usize {
         let haproxy = self.haproxy.as_ref().unwrap();
-        haproxy.returns_of(self.nodes[0].port)
+        haproxy.returns_of(&self.nodes[0].address())
     }
 
     fn fail_over(&self) {
@@ -173,44 +167,54 @@ impl Deployment {
         sleep(STEP_TIME);
         self.nodes[0].restart();
         if is_manual {
-            sleep(self.fault_time);
+            sleep(FAULT_TIME);
             self.nodes[0].follow(&self.nodes[1]);
         }
     }
 
     fn lose_replica(&mut self) {
         self.nodes[1].signal("KILL");
-        sleep(self.fault_time);
+        sleep(FAULT_TIME);
         self.nodes[1].restart();
     }
 }
 
-fn start_nodes(layout: Layout) -> Vec<Node> {
-    let (options, replicas) = match layout {
-        Layout::OneServer => (&["--appendonly", "yes"][..], 1),
-        Layout::Sidecars | Layout::Proxy => (&[][..], 1),
-        Layout::Sentinel | Layout::DocumentedSentinel | Layout::SentinelSidecars => (&[][..], 2),
-        Layout::Cluster => {
-            let cluster = Cluster::start();
-            cluster.configure("cluster-node-timeout", "3000");
-            let mut nodes = cluster.nodes;
-            nodes.swap(1, 3);
-            return nodes;
-        }
-    };
-    let mut nodes = vec![Node::start(options)];
-    for _ in 0..replicas {
+/// Prepares a gateway that checks Valkey's settings.
+pub(super) fn strict_gateway(url: &str) -> Server {
+    let mut gateway = Server::new(&["--backend", url]);
+    let volatile = ("RINGLAB_BACKEND_VOLATILE".into(), "false".into());
+    gateway.environment.push(volatile);
+    gateway
+}
+
+fn start_nodes(layout: Layout, w: Option<u32>) -> Vec<Node> {
+    if layout == Layout::Cluster {
+        let cluster = Cluster::start_on(&[(); 6].map(|()| Host::loopback()), &DURABLE);
+        cluster.configure("cluster-node-timeout", "3000");
+        let mut nodes = cluster.nodes;
+        nodes.swap(1, 3);
+        return nodes;
+    }
+    let minimum = if w == Some(1) { "0" } else { "1" };
+    let options = [&DURABLE[..], &["--min-replicas-to-write", minimum]].concat();
+    let mut nodes = vec![Node::start(&options)];
+    let port = nodes[0].port.to_string();
+    for _ in 0..if layout.has_sentinel() { 2 } else { 1 } {
         // The option keeps it a replica when it restarts.
-        let replica = Node::start(&["--replicaof", "127.0.0.1", &nodes[0].port.to_string()]);
+        let replica = Node::start(&[&options[..], &["--replicaof", "127.0.0.1", &port]].concat());
         replica.follow(&nodes[0]);
         nodes.push(replica);
     }
     nodes
 }
 
+pub(super) fn documented_proxy() -> &'static str {
+    block(VALKEY_PAGE, "option tcp-check")
+}
+
 /// Returns the configuration of the HAProxy between the gateway and Valkey, if there is one.
 fn valkey_proxy(layout: Layout) -> Option<String> {
-    let documented = block(VALKEY_PAGE, "option tcp-check");
+    let documented = documented_proxy();
     let without = |section: &str, text: &str| {
         assert!(section.contains(text), "{text}");
         section.replace(text, "")
@@ -227,19 +231,15 @@ fn valkey_proxy(layout: Layout) -> Option<String> {
 
 /// Starts HAProxy in front of `gateways`, with the configuration in `docs/operations/deploying.md`.
 fn start_balancer(gateways: &[Server]) -> Haproxy {
-    let ports = Vec::from_iter(gateways.iter().map(port_of));
-    Haproxy::start(block(OPERATIONS, "option httpchk"), &ports)
+    let addresses = Vec::from_iter(gateways.iter().map(|it| it.url.replace("http://", "")));
+    Haproxy::start(block(OPERATIONS, "option httpchk"), &addresses)
 }
 
-fn port_of(gateway: &Server) -> u16 {
-    gateway.url.rsplit(':').next().unwrap().parse().unwrap()
-}
-
-fn is_primary(node: &Node) -> bool {
+pub(super) fn is_primary(node: &Node) -> bool {
     reports(node, "role:master")
 }
 
-fn is_in_sync(node: &Node) -> bool {
+pub(super) fn is_in_sync(node: &Node) -> bool {
     reports(node, "master_link_status:up")
 }
 

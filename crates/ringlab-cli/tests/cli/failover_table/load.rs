@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::thread::{self, JoinHandle};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::support::{Http, wait_until};
 
@@ -29,6 +29,8 @@ pub(super) struct Counts {
     pub(super) failed_reads: u32,
     /// The writes that failed on another shard.
     pub(super) failed_elsewhere: u32,
+    /// The longest time for which no write succeeded on the shard that has the fault.
+    pub(super) longest_stall: Duration,
 }
 
 pub(super) struct Load {
@@ -50,6 +52,7 @@ struct Round {
     is_affected: bool,
     put: Option<u16>,
     get: Option<u16>,
+    ended: Instant,
 }
 
 impl Load {
@@ -91,6 +94,12 @@ impl Load {
         let clients = self.clients.drain(..);
         let rounds = Vec::from_iter(clients.flat_map(|client| client.join().unwrap()));
         let (stored, mut counts) = (stored_keys(), Counts::default());
+        let written = rounds
+            .iter()
+            .filter(|it| it.is_affected && it.put == Some(204));
+        let times = Vec::from_iter(BTreeSet::from_iter(written.map(|round| round.ended)));
+        let gaps = times.array_windows().map(|&[before, after]| after - before);
+        counts.longest_stall = gaps.max().unwrap_or_default();
         for round in rounds {
             if round.put == Some(204) {
                 counts.lost_writes += u32::from(!stored.contains(&round.key));
@@ -124,6 +133,7 @@ impl Round {
             is_affected,
             put,
             get: get.flatten(),
+            ended: Instant::now(),
         }
     }
 }

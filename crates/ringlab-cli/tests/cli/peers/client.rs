@@ -15,7 +15,7 @@ const KEYS_PER_SECOND: f64 = 4.0;
 const KEYS_IN_USE: u64 = 8;
 const CONTEXT: &str = "ringlab-context";
 /// The token of the servers that need one, because they do not listen on loopback.
-pub(super) const TOKEN: &str = "a-token-for-the-tests";
+pub(crate) const TOKEN: &str = "a-token-for-the-tests";
 
 pub(super) struct Client {
     user: usize,

@@ -1,7 +1,5 @@
 //! Partitions in which packets vanish, so that the kernel's retransmissions and timeouts take part.
 
-mod network;
-
 use std::net::TcpStream;
 use std::process::Command;
 use std::thread;
@@ -11,13 +9,13 @@ use fastrand::Rng;
 use ringlab_client::http::{Client, Method, Options};
 use serde_json::Value;
 
-use self::network::{HOSTS, Network, ip};
 use super::client::TOKEN;
 use super::load::Load;
 use super::processes::Urls;
 use crate::crash::linearizability;
 use crate::crash::linearizability::history::History;
 use crate::crash::linearizability::user::User;
+use crate::network::{HOSTS, Network, ip};
 use crate::support::{Http, binary, wait_until};
 
 const LISTEN: &str = "--listen=0.0.0.0:3000";

@@ -170,14 +170,14 @@ fn an_abandoned_open_or_close_frees_the_directory() {
 }
 
 mod real_services {
-    use ringlab_testkit::Node;
+    use ringlab_testkit::{DURABLE, Node};
 
     use super::*;
 
     #[test]
     #[ignore = "needs other servers"]
     fn an_abandoned_call_to_valkey_holds_up_no_other() {
-        let node = Node::start(&["--appendonly", "yes"]);
+        let node = Node::start(&DURABLE);
         check_calls(&finish(Database::connect(node.url())).unwrap());
     }
 }

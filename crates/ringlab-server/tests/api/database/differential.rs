@@ -10,7 +10,7 @@ use rand_core::{Rng, SeedableRng};
 use ringlab_core::Cluster;
 use ringlab_server::kv::{self, Condition, ListOptions, WriteOptions};
 use ringlab_server::{Database, DatabaseConfig, valkey};
-use ringlab_testkit::Node;
+use ringlab_testkit::{DURABLE, Node};
 use serde_json::json;
 use tokio::runtime::Runtime;
 
@@ -321,7 +321,7 @@ mod real_services {
     #[test]
     #[ignore = "nightly: needs other servers"]
     fn a_database_on_valkey_gives_the_gateways_answers() {
-        let nodes = [(); 2].map(|()| Node::start(&["--appendonly", "yes"]));
+        let nodes = [(); 2].map(|()| Node::start(&DURABLE));
         let [for_server, for_database] = nodes
             .each_ref()
             .map(|node| valkey::Options::new(node.url()));

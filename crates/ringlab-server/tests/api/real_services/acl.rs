@@ -6,7 +6,7 @@ use std::process::Command;
 use redis::Value;
 use ringlab_testkit::{Node, PASSWORD, program};
 
-use super::{gateway, primary_and_replica, put_if, with_replica};
+use super::{gateway, primary_and_replica, put_if};
 
 const PAGE: &str = include_str!("../../../../../docs/operations/valkey.md");
 const ABSENT: &str = "if-none-match: *";
@@ -26,9 +26,6 @@ pub(super) fn create_documented_user(node: &Node) -> String {
     let cli = format!("'{}' -p {}", program("cli").display(), node.port);
     let mut script = documented_command().replace("valkey-cli", &cli);
     let version = node.info("redis_version");
-    if version.starts_with("6.2") || version.starts_with("7.0") {
-        script = script.replace("+waitaof", "");
-    }
     if version.starts_with("6.2") {
         script = script.replace("+pexpiretime", "");
     }
@@ -141,28 +138,4 @@ fn a_command_that_the_script_lacks_is_not_taken_for_missing_scripts() {
         let message = response.assert_refused(501, "unsupported");
         assert!(message.contains("needs EXISTS"), "{message}");
     }
-}
-
-#[test]
-#[ignore = "nightly: needs other servers"]
-fn a_missing_wait_is_not_taken_for_missing_scripts() {
-    let (primary, _replica) = with_replica(Node::start(&["--rename-command", "WAIT", ""]));
-    let server = gateway(primary.url());
-    for headers in [&[ABSENT][..], &[]] {
-        let response = server.send("PUT /v1/keys/a?w=2", headers, "tea");
-        let message = response.assert_refused(501, "unsupported");
-        assert!(message.contains("needs WAIT"), "{message}");
-    }
-}
-
-#[test]
-#[ignore = "needs other servers"]
-fn a_write_that_may_not_wait_is_not_stored() {
-    let (primary, _replica) = primary_and_replica();
-    primary.run(("ACL", "SETUSER", "default", "-wait"));
-    let message = gateway(primary.url())
-        .put("a", "tea")
-        .assert_refused(403, "forbidden");
-    assert!(message.contains("run WAIT"), "{message}");
-    assert_eq!(primary.query::<u32>("DBSIZE"), 0);
 }

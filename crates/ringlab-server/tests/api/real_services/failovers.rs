@@ -4,11 +4,10 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::thread;
 use std::time::Duration;
 
-use ringlab_server::valkey::Options;
 use ringlab_testkit::{Cluster, Node, free_port, wait_until};
 
 use super::relay::Relay;
-use super::{allow_replicas, begin, gateway, primary_and_replica, put_if, replica_of};
+use super::{allow_replicas, begin, gateway, primary_and_replica, put_if, replica_of, volatile};
 use crate::client::Response;
 use crate::harness::TestServer;
 
@@ -135,7 +134,7 @@ fn writes_wait_for_a_former_primary_that_is_slow_to_follow() {
     let cluster = Cluster::start();
     let (old, new) = (&cluster.nodes[0], &cluster.nodes[3]);
     let server = TestServer::with(1, |config| {
-        config.backend.insert(Options::new(cluster.url())).w = 2;
+        config.backend.insert(volatile(cluster.url())).w = 2;
     });
     server.wait_for(|| server.put("b", "tea").status == 204);
     allow_replicas(new, false);
@@ -158,7 +157,9 @@ fn writes_wait_for_a_replica_that_has_just_gone() {
     for (key, min_replicas) in [("a?w=2", 0), ("a?w=1", 1)] {
         let (primary, _replica) = primary_and_replica();
         primary.run(("CONFIG", "SET", "min-replicas-to-write", min_replicas));
-        let server = gateway(primary.url());
+        let server = TestServer::with(1, |config| {
+            config.backend.insert(volatile(primary.url())).w = 1;
+        });
         allow_replicas(&primary, false);
         let early = begin(&server, &format!("PUT /v1/keys/{key}"), "tea");
         server.wait_for(|| server.nodes("replicas") == [0]);

@@ -1,24 +1,23 @@
-//! By default, a write waits for every replica of its shard, including one that has only
-//! recently disconnected.
+//! By default, a write waits for every replica of its shard, and goes on without one only
+//! while the primary has a majority.
 
 use std::net::TcpStream;
 use std::sync::atomic::Ordering::SeqCst;
-use std::time::Duration;
 
 use ringlab_testkit::{Cluster, Node, wait_until};
 use serde_json::{Value, json};
 
 use super::relay::Relay;
-use super::{allow_replicas, begin, gateway, primary_and_replica, replica_of, volatile};
+use super::{
+    NOTICE_TIME, allow_replicas, begin, durable_shard, gateway, primary_and_replica, replica_of,
+    strict_gateway, volatile,
+};
 use crate::client::Response;
 use crate::harness::{TestServer, statuses};
 
-/// Longer than one `WAIT`, and than the gateway needs to notice that a replica has gone.
-const PATIENCE: Duration = Duration::from_secs(3);
-
 #[track_caller]
 fn assert_unanswered(requests: &[TcpStream]) {
-    std::thread::sleep(PATIENCE);
+    std::thread::sleep(NOTICE_TIME);
     for request in requests {
         request.set_nonblocking(true).unwrap();
         assert!(request.peek(&mut [0]).is_err(), "a write has been answered");
@@ -156,6 +155,7 @@ fn a_replica_that_is_detached_for_a_moment_acknowledges_nothing() {
 fn writes_wait_for_a_replica_that_returns() {
     let (primary, replica) = primary_and_replica();
     let server = gateway(primary.url());
+    server.call("DELETE /v1/keys/a").assert(204);
     allow_replicas(&primary, false);
     server.wait_for(|| server.nodes("replicas") == [0]);
     let put = [begin(&server, "PUT /v1/keys/a", "tea")];
@@ -168,24 +168,44 @@ fn writes_wait_for_a_replica_that_returns() {
 }
 
 #[test]
-#[ignore = "nightly: needs other servers"]
-fn no_write_fails_when_a_replica_dies_or_freezes() {
-    for signal in ["KILL", "STOP"] {
-        let (primary, replica) = primary_and_replica();
-        let cluster = Cluster::start();
-        let servers = [primary.url(), cluster.url()].map(gateway);
-        for server in &servers {
-            server.put("b", "0").assert(204);
-        }
-        replica.signal(signal);
-        cluster.nodes[3].signal(signal);
-        let begin = |server| begin(server, "POST /v1/increment", r#"{"key":"b"}"#);
-        let requests = servers.each_ref().map(begin);
-        assert_unanswered(&requests);
-        for (request, server) in requests.into_iter().zip(&servers) {
-            assert_eq!(Response::read(request).assert(200).json()["value"], 1);
-            server.wait_for(|| server.call("GET /readyz").status == 200);
-        }
+#[ignore = "needs other servers"]
+fn no_write_fails_when_a_replica_freezes() {
+    let ([primary, replica, _other], cluster) = (durable_shard(), Cluster::start());
+    let servers = [strict_gateway(&primary), gateway(cluster.url())];
+    let frozen = [&replica, &cluster.nodes[3]];
+    for (server, replica) in servers.iter().zip(frozen) {
+        server.put("b", "0").assert(204);
+        replica.signal("STOP");
+    }
+    let begin = |server| begin(server, "POST /v1/increment", r#"{"key":"b"}"#);
+    let requests = servers.each_ref().map(begin);
+    assert_unanswered(&requests);
+    for ((request, server), replica) in requests.into_iter().zip(&servers).zip(frozen) {
+        assert_eq!(Response::read(request).assert(200).json()["value"], 1);
+        let warnings = server.status()["warnings"].to_string();
+        assert!(warnings.contains(&replica.address()), "{warnings}");
+    }
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn a_primary_that_is_cut_off_acknowledges_nothing() {
+    let ([primary, replicas @ ..], cluster) = (durable_shard(), Cluster::start());
+    // Otherwise Valkey itself would refuse the writes before they end.
+    cluster.configure("cluster-node-timeout", "60000");
+    let servers = [strict_gateway(&primary), gateway(cluster.url())];
+    for server in &servers {
+        server.put("b", "tea").assert(204);
+    }
+    for node in replicas.iter().chain(&cluster.nodes[1..]) {
+        node.signal("STOP");
+    }
+    let puts = servers
+        .each_ref()
+        .map(|it| begin(it, "PUT /v1/keys/b", "jam"));
+    for put in puts {
+        let error = Response::read(put).assert(503).json();
+        assert_eq!(error["error"]["code"], "quorum_unreachable");
     }
 }
 

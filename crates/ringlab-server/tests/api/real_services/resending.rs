@@ -5,7 +5,7 @@ use std::thread;
 use std::time::Duration;
 
 use ringlab_server::Database;
-use ringlab_testkit::{Node, wait_until};
+use ringlab_testkit::{DURABLE, Node, wait_until};
 use serde_json::json;
 use tokio::runtime::Runtime;
 
@@ -133,7 +133,7 @@ fn an_import_of_missing_keys_does_not_repeat_a_held_write() {
 #[test]
 #[ignore = "needs other servers"]
 fn a_database_does_not_repeat_a_write_on_a_silent_connection() {
-    let node = Node::start(&["--appendonly", "yes"]);
+    let node = Node::start(&DURABLE);
     let (relay, url) = Relay::listen(&node);
     Runtime::new().unwrap().block_on(async {
         let db = Database::connect(url).await.unwrap();

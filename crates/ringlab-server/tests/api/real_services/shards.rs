@@ -3,11 +3,10 @@
 use std::net::TcpStream;
 
 use ringlab_server::Config;
-use ringlab_server::valkey::Options;
 use ringlab_testkit::Cluster;
 use serde_json::{Value, json};
 
-use super::begin;
+use super::{begin, volatile};
 use crate::client::{Response, head};
 use crate::harness::{TestServer, statuses};
 
@@ -20,7 +19,7 @@ const HEALTHY: &str = "%7Ba%7D";
 fn gateway(cluster: &Cluster, configure: impl FnOnce(&mut Config)) -> TestServer {
     cluster.configure("cluster-node-timeout", "600000");
     TestServer::with(1, |config| {
-        config.backend = Some(Options::new(cluster.url()));
+        config.backend = Some(volatile(cluster.url()));
         configure(config);
     })
 }

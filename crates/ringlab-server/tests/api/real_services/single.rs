@@ -3,8 +3,7 @@
 use std::fs;
 
 use ringlab_server::Tls;
-use ringlab_server::valkey::Options;
-use ringlab_testkit::{Node, free_port};
+use ringlab_testkit::{DURABLE, Node, free_port};
 use serde_json::json;
 
 use super::acl::{assert_nothing_denied, create_documented_user};
@@ -225,7 +224,7 @@ fn an_import_never_reduces_siblings() {
 #[test]
 #[ignore = "needs other servers"]
 fn recovers_when_the_server_restarts() {
-    let mut node = Node::start(&["--appendonly", "yes", "--appendfsync", "always"]);
+    let mut node = Node::start(&DURABLE);
     let server = gateway(node.url());
     server.put("a", "tea").assert(204);
     node.signal("KILL");
@@ -236,27 +235,6 @@ fn recovers_when_the_server_restarts() {
     node.restart();
     assert_eq!(server.get("a").assert(200).text(), "tea");
     server.wait_for(|| server.call("GET /readyz").status == 200);
-}
-
-#[test]
-#[ignore = "needs other servers"]
-fn waits_for_fsync_where_the_server_can() {
-    let node = Node::start(&["--appendonly", "yes", "--appendfsync", "always"]);
-    let mut server = TestServer::stopped(1);
-    let options = Options::new(create_documented_user(&node));
-    server.config.backend.insert(options).fsync = true;
-    // This is the release in Debian 12.
-    if node.info("redis_version").starts_with("7.0") {
-        return server.assert_cannot_start("has no WAITAOF");
-    }
-    server.start();
-    server.put("a", "tea").assert(204);
-    server.call("DELETE /v1/keys/a").assert(204);
-    node.run(("CONFIG", "SET", "appendfsync", "no"));
-    let unsynced = server.put("a", "jam").assert(503).json();
-    assert_eq!(unsynced["error"]["may_be_stored"], true);
-    node.run(("CONFIG", "SET", "appendonly", "no"));
-    server.assert_cannot_start("appendonly yes");
 }
 
 #[test]

@@ -35,7 +35,7 @@ fn a_former_primary_that_restarts_does_not_take_over() {
         old.run(("CONFIG", "SET", "maxmemory", 1));
         relay.target.store(old.port, SeqCst);
         assert_uses(&server, &new);
-        assert!(server.status()["write_refusals"].is_null());
+        server.wait_for(|| server.status()["write_refusals"].is_null());
         server.call("GET /readyz").assert(200);
     }
 }

@@ -122,7 +122,19 @@ export class Servers {
     const { port } = new URL(await unusedUrl());
     await this.#start(
       valkeyProgram('server'),
-      ['--bind', '127.0.0.1', '--port', port, '--save', '', '--appendonly', 'yes', ...options],
+      [
+        '--bind',
+        '127.0.0.1',
+        '--port',
+        port,
+        '--save',
+        '',
+        '--appendonly',
+        'yes',
+        '--appendfsync',
+        'always',
+        ...options,
+      ],
       /ready to accept connections/i,
     );
     return `redis://127.0.0.1:${port}`;

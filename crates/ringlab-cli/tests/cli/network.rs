@@ -5,6 +5,7 @@ use std::fs::{self, File};
 use std::process::Command;
 use std::{env, thread};
 
+use ringlab_testkit::Host;
 use tempfile::TempDir;
 
 use crate::peers::client::TOKEN;
@@ -14,22 +15,22 @@ use crate::support::KillOnDrop;
 const IS_ISOLATED: &str = "RINGLAB_TEST_IS_ISOLATED";
 /// An address block that is reserved for documentation.
 const SUBNET: &str = "192.0.2";
-pub(super) const HOSTS: [u32; 3] = [1, 2, 3];
+pub(crate) const HOSTS: [u32; 3] = [1, 2, 3];
 
 /// The test itself is on the bridge, and always reaches every host.
-pub(super) struct Network {
+pub(crate) struct Network {
     processes: Vec<KillOnDrop>,
-    pub(super) directory: TempDir,
+    pub(crate) directory: TempDir,
 }
 
-pub(super) fn ip(host: u32) -> String {
+pub(crate) fn ip(host: u32) -> String {
     format!("{SUBNET}.{host}")
 }
 
 impl Network {
     /// Starts the current test again in new namespaces, and calls `test` there. Its addresses, firewall
     /// rules and processes all end with those namespaces.
-    pub(super) fn run(test: impl FnOnce(&mut Self)) {
+    pub(crate) fn run(test: impl FnOnce(&mut Self)) {
         if env::var_os(IS_ISOLATED).is_some() {
             return test(&mut Self::create());
         }
@@ -60,6 +61,7 @@ impl Network {
         // `ip netns` keeps its names under /run.
         shell(&format!(
             "mount -t tmpfs tmpfs /run
+             ip link set lo up
              ip link add lan up type bridge
              ip address add {SUBNET}.254/24 dev lan"
         ));
@@ -78,8 +80,12 @@ impl Network {
         }
     }
 
+    pub(crate) fn host(&self, host: u32) -> Host {
+        Host::in_namespace(format!("host{host}"), ip(host))
+    }
+
     /// Starts the one process of a host.
-    pub(super) fn spawn(&mut self, host: u32, program: impl AsRef<OsStr>, args: &[&str]) {
+    pub(crate) fn spawn(&mut self, host: u32, program: impl AsRef<OsStr>, args: &[&str]) {
         let log = File::create(self.directory.path().join(format!("{host}.log"))).unwrap();
         let child = Command::new("ip")
             .args(["netns", "exec", &format!("host{host}")])
@@ -98,7 +104,7 @@ impl Network {
 
     /// Drops `percent` of the packets on each link `(from, to)` while `action` runs. They are dropped
     /// as they arrive, so the sender gets no error.
-    pub(super) fn drop_packets(&self, links: &[(u32, u32)], percent: u32, action: impl FnOnce()) {
+    pub(crate) fn drop_packets(&self, links: &[(u32, u32)], percent: u32, action: impl FnOnce()) {
         let nft = |host, script: &str| shell(&format!("ip netns exec host{host} nft '{script}'"));
         for &(from, to) in links {
             let packets = format!(
