@@ -37,11 +37,13 @@ pub(crate) fn upgrades(checkout: &Checkout) -> Result<Tally, Failure> {
 
 /// Takes gateways through the faults of each kind of Valkey deployment.
 pub(crate) fn failovers(checkout: &Checkout) -> Result<Tally, Failure> {
-    services::install(checkout)?;
+    prepare_namespaces(checkout, "failovers")?;
     apt::install_missing(checkout, &[("haproxy", "haproxy")], || {
         Failure::Missing("failovers need HAProxy; install it".into())
     })?;
-    process::count(&mut marked_command_tests(checkout, FAILOVER_TESTS)?)
+    // The tests mostly wait for Valkey's timers.
+    let mut tests = marked_command_tests(checkout, FAILOVER_TESTS)?;
+    process::count(tests.env("RUST_TEST_THREADS", "6"))
 }
 
 pub(crate) fn power_cuts(checkout: &Checkout) -> Result<Tally, Failure> {
@@ -59,9 +61,15 @@ pub(crate) fn full_disks(checkout: &Checkout) -> Result<Tally, Failure> {
 }
 
 pub(crate) fn partitions(checkout: &Checkout) -> Result<Tally, Failure> {
+    prepare_namespaces(checkout, "partitions")?;
+    process::count(&mut marked_command_tests(checkout, PARTITION_TESTS)?)
+}
+
+/// Installs what a `step` needs to run Valkey and other processes on separate hosts.
+fn prepare_namespaces(checkout: &Checkout, step: &str) -> Result<(), Failure> {
     require_root(
         checkout,
-        "partitions need root, to create network namespaces",
+        &format!("{step} need root, to create network namespaces"),
     )?;
     services::install(checkout)?;
     let needed = [
@@ -70,9 +78,8 @@ pub(crate) fn partitions(checkout: &Checkout) -> Result<Tally, Failure> {
         ("unshare", "util-linux"),
     ];
     apt::install_missing(checkout, &needed, || {
-        Failure::Missing("partitions need ip, nft and unshare; install them".into())
-    })?;
-    process::count(&mut marked_command_tests(checkout, PARTITION_TESTS)?)
+        Failure::Missing("network namespaces need ip, nft and unshare; install them".into())
+    })
 }
 
 fn require_root(checkout: &Checkout, reason: &str) -> Result<(), Failure> {

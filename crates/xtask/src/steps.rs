@@ -185,7 +185,7 @@ pub(crate) const STEPS: &[Step] = &[
         platforms::node_versions).reads(sources::NPM),
     Step::new("upgrades", Release, "a rolling upgrade under load from the last release: a process, a cluster and gateways",
         rehearsals::upgrades).reads(sources::COMMAND).uses(Artefact::Binary),
-    Step::new("failovers", Release, "the gateway's failed writes, lost writes and stale reads under faults, against fixed bounds",
+    Step::new("failovers", Release, "the gateway's failed writes, lost writes and stale reads under faults, against fixed bounds; needs root",
         rehearsals::failovers).reads(sources::COMMAND).uses(Artefact::Binary),
     Step::new("power-cuts", Release, "power cuts under load, and a hung disk, on a loop device; needs root",
         rehearsals::power_cuts).reads(sources::COMMAND).uses(Artefact::Binary),

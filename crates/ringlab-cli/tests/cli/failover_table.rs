@@ -6,6 +6,10 @@
 mod bounds;
 mod deployment;
 mod load;
+#[cfg(target_os = "linux")]
+mod hosts;
+#[cfg(target_os = "linux")]
+mod scenarios;
 
 use std::sync::{Mutex, PoisonError};
 use std::thread;
