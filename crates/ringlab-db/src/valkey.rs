@@ -32,6 +32,7 @@ mod digest;
 mod script;
 mod write;
 mod update;
+mod confirm;
 mod wait;
 mod batches;
 mod stamp;

@@ -86,6 +86,10 @@ impl Backend for Gateway {
         self.read(key, Quorum::default())
     }
 
+    fn read_confirmed<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<Versions>> {
+        Box::pin(async move { versions(self.get_confirmed(key).await?) })
+    }
+
     fn read_state<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<KeyState>> {
         Box::pin(self.state(key))
     }

@@ -15,7 +15,7 @@ use super::keys::CONTEXT;
 use super::routing::{Access, Request};
 use super::stamp::{HEADER_BYTES, Stored, plain_etag};
 use super::{Gateway, api_error, parse};
-use crate::api_error::{ApiError, ApiResult, Code};
+use crate::api_error::{ApiResult, Code};
 use crate::backend::KeyState;
 
 /// How much of a string is fetched to tell its ETag. It holds both headers.
@@ -55,13 +55,8 @@ struct Reader<'a> {
 impl Gateway {
     pub(super) async fn get(&self, key: &[u8]) -> ApiResult<Option<Found>> {
         // Other clients can store up to 512 MB, so fetch at most one byte more than the limit.
-        match self
-            .get_start(key, HEADER_BYTES + VALUE_BYTES_MAX + 1)
-            .await?
-        {
-            Some(found) if found.stored.value.len() > VALUE_BYTES_MAX => Err(too_large()),
-            found => Ok(found),
-        }
+        let found = self.get_start(key, HEADER_BYTES + VALUE_BYTES_MAX + 1);
+        within_limit(found.await?)
     }
 
     /// Reads a key's ETag and deadline without fetching a long value, unless there are no scripts.
@@ -114,10 +109,14 @@ pub(super) fn versions(found: Option<Found>) -> ApiResult<Versions> {
     })
 }
 
-fn too_large() -> ApiError {
-    Code::Conflict.error(format!(
-        "the stored value exceeds {VALUE_BYTES_MAX} bytes; use a Valkey client for it"
-    ))
+/// Fails if another client has stored more than a value may have.
+pub(super) fn within_limit(found: Option<Found>) -> ApiResult<Option<Found>> {
+    match found {
+        Some(found) if found.stored.value.len() > VALUE_BYTES_MAX => Err(Code::Conflict.error(
+            format!("the stored value exceeds {VALUE_BYTES_MAX} bytes; use a Valkey client for it"),
+        )),
+        found => Ok(found),
+    }
 }
 
 impl Reader<'_> {

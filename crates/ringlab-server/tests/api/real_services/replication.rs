@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering::SeqCst;
 use ringlab_testkit::{Cluster, Node, wait_until};
 use serde_json::{Value, json};
 
+use super::acl::create_documented_user;
 use super::relay::Relay;
 use super::{
     NOTICE_TIME, allow_replicas, begin, durable_shard, gateway, primary_and_replica, replica_of,
@@ -64,6 +65,35 @@ fn every_kind_of_write_waits_for_every_replica() {
         let statuses = requests.map(|request| Response::read(request).status);
         assert_eq!(statuses, [204, 204, 204, 200, 200]);
         assert_eq!(slow.query::<u32>(("GET", "count")), 1);
+    }
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn a_state_is_confirmed_only_once_the_replicas_have_it() {
+    for start in [Node::start, Node::start_oldest] {
+        let [primary, replica] = [(); 2].map(|()| start(&[]));
+        replica.follow(&primary);
+        let server = gateway(create_documented_user(&primary));
+        server.put("deleted", "tea").assert(204);
+        replica.signal("STOP");
+        let etag = server.put("put?w=1&ttl=600", "jam").assert(204).if_match();
+        server.call("DELETE /v1/keys/deleted?w=1").assert(204);
+        primary.run(("CONFIG", "SET", "maxmemory", 1));
+        let requests =
+            [("put", &etag["if-match: ".len()..]), ("deleted", "none")].map(|(key, after)| {
+                let watch =
+                    json!({"keys": [{"key": key, "after": after}], "wait_ms": 0, "confirm": true});
+                begin(&server, "POST /v1/watch", &watch.to_string())
+            });
+        assert_unanswered(&requests);
+        replica.signal("CONT");
+        for request in requests {
+            let response = Response::read(request).assert(200);
+            assert_eq!(response.json()["changes"], json!([]));
+        }
+        assert_eq!(server.get("put").if_match(), etag);
+        assert_eq!(replica.query::<Vec<String>>(("KEYS", "*")), ["put"]);
     }
 }
 
