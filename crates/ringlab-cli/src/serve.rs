@@ -185,12 +185,17 @@ impl Serve {
             .with_writer(log.clone())
             .init();
         let runtime = tokio::runtime::Runtime::new().context("cannot start the async runtime")?;
-        let result = runtime.block_on(serve(self.into_config()?));
+        let config = self.into_config()?;
+        let is_gateway = config.backend.is_some();
+        let result = runtime.block_on(serve(config));
         runtime.shutdown_background();
         if let Err(error) = result {
-            // Printing the error directly would wait for such a reader.
-            let line = escape(&format!("error: {error:#}"));
-            log.write_all(format!("{line}\n").as_bytes())?;
+            // A gateway's error has commands to paste. In any other, a line break is part of a name.
+            let message = format!("error: {error:#}");
+            for line in message.split(|character| is_gateway && character == '\n') {
+                // Printing the error directly would wait for such a reader.
+                log.write_all(format!("{}\n", escape(line)).as_bytes())?;
+            }
             drop(flush);
             process::exit(1);
         }

@@ -108,7 +108,8 @@ impl Gate {
         let path = request.uri().path();
         let is_readiness = matches!(path, "/readyz" | "/readyz/node" | "/readyz/any");
         let mut phase = self.phase.borrow().clone();
-        if matches!(phase, Phase::Starting) && path != "/healthz" {
+        // A gateway that is about to refuse its Valkey must not look healthy meanwhile.
+        if matches!(phase, Phase::Starting) && (path != "/healthz" || self.is_gateway) {
             phase = Box::pin(self.started()).await;
         }
         let is_draining = matches!(phase, Phase::Draining(_));

@@ -291,3 +291,12 @@ fn a_dash_makes_put_read_stdin() {
         assert_eq!(server.contents()["key"], [value]);
     }
 }
+
+#[test]
+#[ignore = "needs other servers"]
+fn a_gateway_prints_each_missing_setting_on_a_line_of_its_own() {
+    let valkey = ringlab_testkit::Node::start(&[]);
+    let line = format!("\nvalkey-cli -h 127.0.0.1 -p {} CONFIG SET ", valkey.port);
+    let lines = format!("{line}appendonly yes{line}appendfsync always\n");
+    Server::new(&[]).fails(&["serve", "--backend", &valkey.url()], 1, &lines);
+}
