@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use ringlab_server::valkey::REQUEST_TIME_MAX;
 use ringlab_testkit::{DURABLE, Node};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{allow_replicas, begin, durable_shard, gateway, strict_gateway};
 use crate::client::Response;
@@ -105,4 +105,8 @@ fn the_default_limits_outlast_a_gateways_request() {
     // A batch goes on starting operations for as long as the client timeout.
     assert!(config.client_timeout > REQUEST_TIME_MAX);
     assert!(config.shutdown_timeout > REQUEST_TIME_MAX);
+    // The clients' tests hold their timeouts against this.
+    let cases: Value = serde_json::from_str(ringlab_contract::CASES).unwrap();
+    let longest_wait = cases["limits"]["longest_wait_ms"].as_u64().unwrap();
+    assert_eq!(Duration::from_millis(longest_wait), REQUEST_TIME_MAX);
 }
