@@ -243,7 +243,8 @@ export interface Client<K extends Key = Key> {
   watch(key: K, options?: WatchOptions<K>): AsyncGenerator<Entry | undefined, void, undefined>;
   /**
    * Gives what `entries` would as an array, at once and after each change, deletion or expiry. It may skip intermediate
-   * states, but never misses the last one, and follows this client's writes as `watch` does.
+   * states, but never misses the last one. A key that this client is still writing has the value of its
+   * latest put, delete or update, and an ETag that matches nothing, until a later state has the stored entry.
    * A server and a simulation are polled once a second.
    */
   watchEntries(prefix?: Key, options?: WatchEntriesOptions<K>): AsyncGenerator<ListedEntry<K>[], void, undefined>;

@@ -292,16 +292,16 @@ function longReads(filled) {
 
 function ownWrites(filled) {
   check(
-    'store client: no state is older than a write of any client or of the store, whenever that is made',
+    'store client: no state is older than a write of the client or of the store, whenever that is made',
     async () => {
       const backupOf = (text) => JSON.stringify({ key: 'k', siblings: [{ value: btoa(text) }] });
       for (const write of [
-        (store, text) => store.put('k', text),
-        (store, text) => store.import(backupOf(text)),
-        (store, text) => store.connect().put('k', text),
-        (store, text) => store.connect().update('k', async () => text),
-        (store, text) => store.connect().import(new Blob([backupOf(text)])),
-        (store) => store.connect().clear(),
+        ({ store }, text) => store.put('k', text),
+        ({ store }, text) => store.import(backupOf(text)),
+        ({ db }, text) => db.put('k', text),
+        ({ db }, text) => db.update('k', async () => text),
+        ({ db }, text) => db.import(new Blob([backupOf(text)])),
+        ({ db }) => db.clear(),
       ]) {
         const store = filled(0);
         const [db, seen] = [store.connect(), []];
@@ -313,7 +313,7 @@ function ownWrites(filled) {
           store.put('k', (latest = `before ${ticks}`));
           for (let tick = 0; tick < ticks; tick += 1) await undefined;
           latest = write.length === 2 ? `after ${ticks}` : undefined;
-          await write(store, latest);
+          await write({ store, db }, latest);
           for (let task = 0; task < 4; task += 1) await nextTask();
         }
         await Promise.all([db.close(), ...loops]);

@@ -18,15 +18,16 @@ import {
 import { Progress, backupData, backupText, importMode } from './backup.mjs';
 import { sendBatch } from './batch.mjs';
 import { NOW } from './clock.mjs';
-import { keptType, mergedEntry, siblingsError, toSiblings } from './entries.mjs';
+import { keptType, mergedEntry, siblingsError, toFound, toSiblings } from './entries.mjs';
 import { ClientError, aborted, invalidArgument, quoteKey, requestError, wasCleared } from './errors.mjs';
 import { PAGE_LIMIT, openCursor, pages, sealCursor } from './listing.mjs';
 import { LiveList } from './live-list.mjs';
-import { OwnWrites } from './own-writes.mjs';
+import { Guard, OwnWrites } from './own-writes.mjs';
 import { link } from './semaphore.mjs';
 import { Sender, isTransient } from './sender.mjs';
 import { keyName } from './text.mjs';
 import { Turns, isPromise } from './turns.mjs';
+import { Updater } from './updater.mjs';
 import { Entry, decodeKey } from './value.mjs';
 import { Watcher } from './watcher.mjs';
 
@@ -38,7 +39,7 @@ import { Watcher } from './watcher.mjs';
  * What a watch follows.
  * @template Found, State
  * @typedef {object} Source
- * @property {(misses: number) => Promise<void>} [pause] Precedes each read.
+ * @property {LiveList} [list] Set for a list, which goes on while the client writes to some of its keys.
  * @property {(mayWait: boolean) => Promise<(Found & { error?: undefined, version: string | number }) | Failed>} read
  *   Gives the current state, or may wait until it differs from the previous one.
  * @property {(found: Found) => State | Promise<State>} convert
@@ -53,6 +54,8 @@ const ENTRIES_PER_TASK = 4096;
 const WATCH_RETRY_CODES = ['locked', 'storage_failed'];
 /** What a watch sends for the ETag of a key that has no value. */
 const MISSING = 'none';
+/** @type {Failed} Tells the watches that a write has failed, where the cause does not matter. */
+const FAILED = { error: { code: 'aborted', message: '', mayBeStored: true } };
 /** @type {typeof Symbol.asyncDispose} Older engines lack this symbol, and compilers then use the registered one. */
 export const ASYNC_DISPOSE = Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose');
 
@@ -83,7 +86,7 @@ export class Client {
     this.#sender = new Sender(transport, { ...options, durability });
     this.#turns = new Turns(transport);
     this.#watcher = new Watcher(transport, this.#sender);
-    this.#ownWrites = transport.ownWrites ?? new OwnWrites(transport);
+    this.#ownWrites = new OwnWrites(transport);
     this.#merge = options.merge;
   }
 
@@ -124,26 +127,30 @@ export class Client {
     const { order } = this.#transport;
     read.startedAt = order?.now();
     this.#beginCall();
-    let write = this.#ownWrites.begin([read.key]);
+    const updater = new Updater(change);
+    const write = this.#ownWrites.begin([read], updater);
+    /** @type {Result} */
+    let result = FAILED;
     /** @type {Suspend} While the update awaits the application, it is no write in progress. That may be waiting for a watch. */
-    const release = (result) => {
-      if (!isPromise(result)) return result;
+    const release = (returned) => {
+      if (!isPromise(returned)) return returned;
       this.#ownWrites.end(write);
-      return Promise.resolve(result).then((value) => {
-        write = this.#ownWrites.begin([read.key]);
+      return Promise.resolve(returned).then((value) => {
+        this.#ownWrites.resume(write);
         return value;
       });
     };
     try {
       const outcome = await (order
         ? order.runUpdate(read, name, this, this.#sender.limitsOf(options), (suspend) =>
-            this.#update(read, name, change, (result) => release(suspend(result)), options),
+            this.#update(read, name, updater, (returned) => release(suspend(returned)), options),
           )
-        : this.#update(read, name, change, release, options));
+        : this.#update(read, name, updater, release, options));
       if (outcome && 'error' in outcome) throw requestError('update', read.key, outcome.error);
+      result = outcome ? toFound(outcome) : {};
       return outcome;
     } finally {
-      this.#ownWrites.end(write);
+      this.#ownWrites.end(write, [result]);
       this.#endCall();
     }
   }
@@ -220,10 +227,7 @@ export class Client {
       const startedAt = this.#transport.order?.now();
       const checked = Array.from(operations, batchOperation);
       for (const operation of checked) operation.startedAt = startedAt;
-      const written = checked.filter(({ op }) => op !== 'get').map(({ key }) => key);
-      const results = await this.#ownWrites.run(written, () =>
-        sendBatch(this.#transport, this.#sender, checked, options),
-      );
+      const results = await this.#write(checked, () => sendBatch(this.#transport, this.#sender, checked, options));
       for (const [index, operation] of checked.entries())
         outcomes.push(await this.#toOutcome(operation, results[index], options));
       return outcomes;
@@ -312,6 +316,23 @@ export class Client {
   }
 
   /**
+   * Runs a call that writes, and tells the client's watches of it.
+   * @template {Result[] | { error?: Failure }} T
+   * @param {Operation[] | undefined} operations Undefined if it may change any key.
+   * @param {() => Promise<T>} call
+   */
+  async #write(operations, call) {
+    const write = this.#ownWrites.begin(operations);
+    /** @type {T | undefined} */
+    let outcome;
+    try {
+      return (outcome = await call());
+    } finally {
+      this.#ownWrites.end(write, Array.isArray(outcome) ? outcome : operations?.map(() => FAILED));
+    }
+  }
+
+  /**
    * On a `Store`, sends a request once the earlier calls allow it.
    * @template T
    * @param {Scope} scope
@@ -338,7 +359,7 @@ export class Client {
     // A clear ends the updates and batches in progress, and so need not wait for them.
     const scope = method === 'clear' ? 'nothing' : 'store';
     const run = () => this.#inOrder(scope, options, () => send(request));
-    const outcome = await this.#call(() => (method === 'export' ? run() : this.#ownWrites.run(undefined, run)));
+    const outcome = await this.#call(() => (method === 'export' ? run() : this.#write(undefined, run)));
     if (outcome.error) throw requestError(method, undefined, outcome.error);
     return /** @type {T} */ (outcome);
   }
@@ -356,6 +377,7 @@ export class Client {
     // It must not overtake an earlier call.
     const isFirst = this.#calls === 0 && !this.#isClosed && this.#transport.order?.isIdle;
     const result = isFirst && this.#sender.executeNow(operation, options);
+    if (result && operation.op !== 'get') this.#ownWrites.note(operation, result);
     if (result) return convert(unwrap(action, operation, result));
     operation.value &&= new Uint8Array(operation.value);
     return this.#call(() => this.#execute(action, operation, options)).then(convert);
@@ -370,7 +392,7 @@ export class Client {
     if (operation.op !== 'get') operation.startedAt = this.#transport.order?.now();
     const operations = [operation];
     const run = () => this.#inOrder(operations, options, () => this.#sender.execute(operations, options));
-    const outcome = await (operation.op === 'get' ? run() : this.#ownWrites.run([operation.key], run));
+    const outcome = await (operation.op === 'get' ? run() : this.#write(operations, run));
     return unwrap(action, operation, Array.isArray(outcome) ? outcome[0] : outcome);
   }
 
@@ -379,15 +401,15 @@ export class Client {
    * because a store in memory answers sooner than a few microtasks take.
    * @param {Operation} read
    * @param {string} name
-   * @param {api.Change} change
+   * @param {Updater} updater
    * @param {Suspend} suspend
    * @param {api.UpdateOptions} options
    */
-  async #update(read, name, change, suspend, options) {
+  async #update(read, name, updater, suspend, options) {
     const { attempts = UPDATE_ATTEMPTS, signal, merge = this.#merge } = options;
     /** @type {api.GetOptions} */
     const merging = { merge: merge && ((siblings, key) => suspend(merge(siblings, key))) };
-    // This also keeps `change` from running before `update` has returned.
+    // This also keeps the function from running before `update` has returned.
     const turn = await this.#turns.take(name, this.#sender.limitsOf(options));
     if ('code' in turn) throw requestError('update', read.key, turn);
     try {
@@ -400,7 +422,7 @@ export class Client {
         );
         const entry = this.#toEntry(read.key, found, merging);
         const old = isPromise(entry) ? await entry : entry;
-        const changed = suspend(change(old));
+        const changed = suspend(updater.run(old));
         const data = isPromise(changed) ? await turn.waitFor(changed) : changed;
         if (data === undefined || (data === null && !old)) return old;
         const write = replacement(read, found, data, old, options);
@@ -498,7 +520,7 @@ export class Client {
     const list = new LiveList(this.#transport, this.#sender, range, { ...options, signal: stop.signal });
     /** @type {Source<{ items: ListItem[] }, api.ListedEntry[]>} */
     const source = {
-      pause: (misses) => list.pause(misses),
+      list,
       read: (mayWait) => list.read(mayWait),
       convert: ({ items }) => this.#toEntries(items, options),
     };
@@ -521,7 +543,7 @@ export class Client {
   }
 
   /**
-   * Gives each new state of a source, unless it may be older than a write of the page. Tries again after a temporary failure.
+   * Gives each new state of a source, unless it may be older than a write of the client. Tries again after a temporary failure.
    * @template Found, State
    * @param {string} method
    * @param {Uint8Array | Range} watched
@@ -534,18 +556,22 @@ export class Client {
     this.#checkOpen();
     const { signal } = stop;
     const unlink = link(options.signal, stop);
-    const { guard, unguard } = this.#ownWrites.guard(watched);
+    const { list } = source;
+    const guard = new Guard(this.#transport);
+    const detachers = [this.#ownWrites, this.#transport.directWrites].map((writes) => writes?.attach(watched, guard));
     this.#watches.add(stop);
     try {
       for (let failures = 0, misses = 0, given; ;) {
-        if (source.pause) await source.pause(misses);
-        while (!guard.isIdle && !signal.aborted) await guard.wait(signal);
-        guard.isStale = false;
+        guard.endRead();
+        if (list) await list.pause(guard, misses);
+        else while (!guard.isIdle && !signal.aborted) await guard.wait(signal);
+        guard.beginRead();
         const found = await source.read(misses === 0);
         if (signal.aborted && !options.signal?.aborted) return;
         if (found.error) {
           const error = requestError(method, 'prefix' in watched ? watched.prefix : watched, found.error);
           if (!isTransient(found.error) && !WATCH_RETRY_CODES.includes(error.code)) throw error;
+          guard.endRead();
           await options.onError?.(error);
           await this.#sender.backOff({ round: failures, firstMs: WATCH_BACKOFF_MS, extraMs: error.retryAfter, signal });
           failures += 1;
@@ -557,17 +583,22 @@ export class Client {
           continue;
         }
         misses += 1;
-        if (guard.isStale) continue;
+        if (guard.isStale && !list?.hasNews(guard.writes)) continue;
         const state = await source.convert(found);
         // In a task of its own, no other code can write between the check and the application's use of the state.
         await this.#transport.nextTask?.();
-        if (guard.isStale || signal.aborted) continue;
-        [given, misses] = [found.version, 0];
+        const entries = /** @type {api.ListedEntry[]} */ (state);
+        if (guard.isStale && !(list?.hasNews(guard.writes) && (await list.amend(entries, guard.writes)))) continue;
+        if (signal.aborted) continue;
+        // An amended list is followed by the one that the store has, even if that has not changed.
+        [given, misses] = guard.isStale ? [undefined, misses] : [found.version, 0];
+        list?.noteGiven(guard.writes);
+        guard.endRead();
         yield state;
       }
     } finally {
       this.#watches.delete(stop);
-      unguard();
+      for (const detach of detachers) detach?.();
       unlink();
     }
   }

@@ -16,6 +16,15 @@ export function toSiblings({ siblings = [], context, etag }) {
 }
 
 /**
+ * Gives what a read finds when a key has this entry.
+ * @param {import('../client.js').Entry} entry
+ * @returns {Success}
+ */
+export function toFound({ bytes, contentType, expiresAt, context, etag }) {
+  return { siblings: [{ value: bytes, contentType, expiresAt }], context, etag };
+}
+
+/**
  * @param {Key} key
  * @param {Success} found
  */

@@ -95,6 +95,24 @@ export function isAbove(one, another) {
 }
 
 /**
+ * Finds where a key is in a listing, or where it belongs.
+ * @param {readonly { key: Key }[]} items
+ * @param {Key} key
+ * @param {{ reverse: boolean }} order
+ */
+export function positionIn(items, key, { reverse }) {
+  /** @type {(one: Key, other: Key) => boolean} */
+  const precedes = (one, other) => (reverse ? isAbove(one, other) : isAbove(other, one));
+  let [index, high] = [0, items.length];
+  while (index < high) {
+    const middle = (index + high) >> 1;
+    if (precedes(items[middle].key, key)) index = middle + 1;
+    else high = middle;
+  }
+  return { index, isFound: index < items.length && !precedes(key, items[index].key) };
+}
+
+/**
  * @param {Range} range
  * @param {Uint8Array} key
  */

@@ -1,15 +1,21 @@
 // Follows a listing for `watchEntries`. A `Store` reports its changes, whereas a server has to be polled.
 
 import { ClientError, aborted } from './errors.mjs';
-import { isAbove, pages } from './listing.mjs';
+import { isAbove, pages, positionIn } from './listing.mjs';
+import { keysOf } from './own-writes.mjs';
+import { applyWrites } from './pending.mjs';
+import { link } from './semaphore.mjs';
 import { keyName } from './text.mjs';
 import { bytesOf, decodeKey } from './value.mjs';
 
-/** @import { ListOptions } from '../client.js' */
+/** @import { ListOptions, ListedEntry } from '../client.js' */
+/** @import { Guard, Write } from './own-writes.mjs' */
 /** @import { Sender } from './sender.mjs' */
 /** @import { Failed, ListChange, ListItem, ListMark, ListQuery, Success, Transport } from './transport.js' */
 
 const POLL_INTERVAL_MS = 1000;
+/** How long a list on a store waits for a write of its client, before it looks for other changes. */
+const WRITE_WAIT_MS = 50;
 /** Each state of a list takes time in proportion to its length. So a long one pauses, and merges more writes. */
 const LONG_LIST = { keysMin: 250, pauseMsPerKey: 0.02 };
 /** The number of different hashes and digests. The sum of two is still exact. */
@@ -27,6 +33,8 @@ export class LiveList {
   /** @type {ListMark | undefined} */
   #mark;
   #pauseMs = 0;
+  /** @type {{ items: ListItem[], digest: number, pending: string[] } | undefined} The read behind the latest state, and the keys that were amended. */
+  #given;
 
   /**
    * @param {Transport} transport
@@ -43,12 +51,61 @@ export class LiveList {
 
   /**
    * Waits until the next read is due.
-   * @param {number} misses How many reads in a row the page's own writes have made useless.
+   * @param {Guard} guard
+   * @param {number} misses How many reads in a row the client's own writes have made stale.
    */
-  async pause(misses) {
+  async pause(guard, misses) {
+    const [transport, { signal }] = [this.#transport, this.#options];
+    const hasGiven = this.#given?.items === this.#items;
     // A store then reads only what was written, but a server the whole list.
-    const isUrgent = this.#transport.watchList ? misses > 0 : misses === 1;
-    if (this.#pauseMs > 0 && !isUrgent) await this.#transport.sleep(this.#pauseMs, this.#options.signal);
+    const isUrgent = transport.watchList ? misses > 0 && !hasGiven : misses === 1;
+    if (this.#pauseMs > 0 && !isUrgent) return transport.sleep(this.#pauseMs, signal);
+    if (misses === 0 || guard.isIdle || signal.aborted) return;
+    const stop = new AbortController();
+    const unlink = link(signal, stop);
+    const ms = transport.watchList ? WRITE_WAIT_MS : POLL_INTERVAL_MS;
+    transport.sleep(ms, stop.signal).then(() => stop.abort());
+    // Where calls are isolated, a wait ends after a moment, whether or not a write has.
+    do await guard.wait(stop.signal);
+    while (transport.isolatesCalls && !guard.isIdle && !stop.signal.aborted);
+    stop.abort();
+    unlink();
+  }
+
+  /**
+   * Whether the latest read has anything new for the application, apart from the keys of these writes.
+   * @param {Set<Write>} writes
+   */
+  hasNews(writes) {
+    const written = writtenKeys(writes);
+    if (!written || !this.#given) return written !== undefined;
+    if (this.#given.pending.some((name) => !written.has(name))) return true;
+    /** @type {(items: ListItem[], digest: number) => number} */
+    const digestOfOthers = (items, digest) => {
+      const own = [...written.values()].flatMap((key) => {
+        const { index, isFound } = positionIn(items, key, this.#query);
+        return isFound ? [items[index]] : [];
+      });
+      return (digest + DIGESTS - digestOf([own])) % DIGESTS;
+    };
+    return digestOfOthers(this.#items, this.#digest ?? 0) !== digestOfOthers(this.#given.items, this.#given.digest);
+  }
+
+  /**
+   * Applies these writes to the entries of the latest read. Gives false if that is not possible.
+   * @param {ListedEntry[]} entries
+   * @param {Set<Write>} writes
+   */
+  amend(entries, writes) {
+    return applyWrites(entries, writes, this.#query, this.#transport);
+  }
+
+  /**
+   * Notes that the application gets the latest read, amended by these writes.
+   * @param {Set<Write>} writes
+   */
+  noteGiven(writes) {
+    this.#given = { items: this.#items, digest: this.#digest ?? 0, pending: [...(writtenKeys(writes)?.keys() ?? [])] };
   }
 
   /**
@@ -102,28 +159,35 @@ export class LiveList {
 }
 
 /**
+ * Gives the keys of some writes by their names, or undefined if one may change any key.
+ * @param {Set<Write>} writes
+ */
+function writtenKeys(writes) {
+  /** @type {Map<string, Uint8Array>} */
+  const written = new Map();
+  for (const write of writes) {
+    const keys = keysOf(write);
+    if (!keys) return undefined;
+    for (const key of keys) written.set(keyName(key), key);
+  }
+  return written;
+}
+
+/**
  * Applies a patch to a listing. Gives undefined if a key from beyond its limit may have to move up.
  * @param {ListItem[]} before
  * @param {ListItem[]} patch
  * @param {ListQuery} query
  */
-function patched(before, patch, { reverse, limit }) {
-  /** @type {(one: ListItem, other: ListItem) => boolean} */
-  const precedes = (one, other) => (reverse ? isAbove(one.key, other.key) : isAbove(other.key, one.key));
+function patched(before, patch, query) {
   const items = [...before];
   for (const item of patch) {
-    let [low, high] = [0, items.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (precedes(items[middle], item)) low = middle + 1;
-      else high = middle;
-    }
-    const isListed = low < items.length && !precedes(item, items[low]);
-    if (item.found.siblings) items.splice(low, isListed ? 1 : 0, item);
-    else if (isListed && before.length === limit) return undefined;
-    else if (isListed) items.splice(low, 1);
+    const { index, isFound } = positionIn(items, item.key, query);
+    if (item.found.siblings) items.splice(index, isFound ? 1 : 0, item);
+    else if (isFound && before.length === query.limit) return undefined;
+    else if (isFound) items.splice(index, 1);
   }
-  return items.slice(0, limit);
+  return items.slice(0, query.limit);
 }
 
 /**

@@ -1,16 +1,20 @@
-// Tracks a page's writes for its watches, which must not give a state that is older than one of them. A state is safe if no
-// write to the watched keys was in progress at any time since its read began.
+// Tracks a client's writes for its watches, which must not give a value that is older than one of them. What a read found for a
+// key is safe if no write to that key was in progress at any time since the read began.
 
 import { contains } from './listing.mjs';
 import { TIMEOUT_MS } from './sender.mjs';
 import { keyName } from './text.mjs';
 
 /** @import { Range } from './listing.mjs' */
-/** @import { Transport } from './transport.js' */
+/** @import { Operation, Result, Transport } from './transport.js' */
+/** @import { Updater } from './updater.mjs' */
 
 /**
  * @typedef {object} Write
- * @property {Uint8Array[] | undefined} keys Undefined if it may change any key.
+ * @property {Operation[] | undefined} operations Undefined if it may change any key. An update has only its read.
+ * @property {Updater | undefined} updater Set for an update.
+ * @property {Result[] | undefined} results One for each operation, once they are known.
+ * @property {number} number Rises with each write.
  * @property {number} beganAt Set only if it can be cancelled without notice.
  * @property {Guard[]} guards Those that wait for it.
  */
@@ -18,8 +22,10 @@ import { keyName } from './text.mjs';
 /** How often a watch looks for the end of a write, where one call may not wait for another. */
 const POLL_INTERVAL_MS = 10;
 
+let writesBegun = 0;
+
 export class OwnWrites {
-  #clock;
+  #transport;
   /** @type {Set<Write>} */
   #writes = new Set();
   /** @type {Map<string, Set<Guard>>} */
@@ -29,75 +35,77 @@ export class OwnWrites {
 
   /** @param {Transport} [transport] */
   constructor(transport) {
-    this.#clock = transport?.isolatesCalls ? transport : undefined;
+    this.#transport = transport;
   }
 
-  get isWatched() {
+  get #isWatched() {
     return this.#byKey.size + this.#ranges.size > 0;
   }
 
   /**
    * Notes a write that has ended at once.
-   * @param {Uint8Array} [key] By default, any.
+   * @param {Operation} [operation] By default, it may have changed any key. Its value may be borrowed.
+   * @param {Result} [result]
    */
-  note(key) {
-    if (this.isWatched) for (const guard of this.#guardsOf(key && [key])) guard.isStale = true;
-  }
-
-  /**
-   * Runs a call that writes.
-   * @template T
-   * @param {Write['keys']} keys
-   * @param {() => Promise<T>} call
-   */
-  async run(keys, call) {
-    const write = this.begin(keys);
-    try {
-      return await call();
-    } finally {
-      this.end(write);
-    }
+  note(operation, result) {
+    if (!this.#isWatched) return;
+    const write = this.begin(operation && [operation]);
+    if (operation?.value && write.guards.length > 0) operation.value = new Uint8Array(operation.value);
+    this.end(write, result && [result]);
   }
 
   /**
    * Notes that a write is in progress, until it is passed to `end`.
-   * @param {Write['keys']} keys
+   * @param {Write['operations']} operations
+   * @param {Updater} [updater]
    */
-  begin(keys) {
+  begin(operations, updater) {
+    const beganAt = this.#transport?.isolatesCalls ? this.#transport.now() : 0;
     /** @type {Write} */
-    const write = { keys, beganAt: this.#clock?.now() ?? 0, guards: [] };
-    this.#writes.add(write);
-    if (this.isWatched) for (const guard of this.#guardsOf(keys)) guard.add(write);
+    const write = { operations, updater, results: undefined, number: (writesBegun += 1), beganAt, guards: [] };
+    this.resume(write);
     return write;
   }
 
-  /** @param {Write} write It may have ended already. */
-  end(write) {
-    if (this.#writes.delete(write)) for (const guard of write.guards) guard.remove(write);
+  /** @param {Write} write It may have ended, and then keeps its place among the others. */
+  resume(write) {
+    this.#writes.add(write);
+    if (this.#isWatched) for (const guard of this.#guardsOf(write)) guard.add(write);
   }
 
   /**
-   * Starts to follow the writes to a key or a range, until `unguard` is called.
-   * @param {Uint8Array | Range} watched
+   * @param {Write} write It may have ended already.
+   * @param {Result[]} [results]
    */
-  guard(watched) {
-    const guard = new Guard(this.#clock);
-    let unguard = () => void this.#ranges.delete(guard);
+  end(write, results) {
+    write.results = results;
+    if (this.#writes.delete(write) && write.guards.length > 0)
+      for (const guard of write.guards.splice(0)) guard.remove(write);
+  }
+
+  /**
+   * Tells a guard of the writes to a key or a range. Gives a function that ends this.
+   * @param {Uint8Array | Range} watched
+   * @param {Guard} guard
+   */
+  attach(watched, guard) {
+    let detach = () => void this.#ranges.delete(guard);
     if ('prefix' in watched) this.#ranges.set(guard, watched);
     else {
       const name = keyName(watched);
       const guards = this.#byKey.get(name) ?? new Set();
       this.#byKey.set(name, guards.add(guard));
-      unguard = () => void (guards.delete(guard) && guards.size === 0 && this.#byKey.delete(name));
+      detach = () => void (guards.delete(guard) && guards.size === 0 && this.#byKey.delete(name));
     }
     /** @param {Uint8Array} key */
     const covers = (key) => ('prefix' in watched ? contains(watched, key) : isEqual(watched, key));
-    for (const write of this.#writes) if (write.keys?.some(covers) ?? true) guard.add(write);
-    return { guard, unguard };
+    for (const write of this.#writes) if (keysOf(write)?.some(covers) ?? true) guard.add(write);
+    return detach;
   }
 
-  /** @param {Write['keys']} keys */
-  #guardsOf(keys) {
+  /** @param {Write} write */
+  #guardsOf(write) {
+    const keys = keysOf(write);
     const keyed = keys?.map((key) => this.#byKey.get(keyName(key)) ?? []) ?? [...this.#byKey.values()];
     const guards = new Set(keyed.flatMap((set) => [...set]));
     for (const [guard, range] of this.#ranges) if (keys?.some((key) => contains(range, key)) ?? true) guards.add(guard);
@@ -105,52 +113,88 @@ export class OwnWrites {
   }
 }
 
+/**
+ * Gives the keys that a write may change, or undefined if that is any.
+ * @param {Write} write
+ */
+export const keysOf = ({ operations, updater }) =>
+  operations?.filter(({ op }) => updater || op !== 'get').map(({ key }) => key);
+
 /** @type {(one: Uint8Array, other: Uint8Array) => boolean} */
-const isEqual = (one, other) => one.length === other.length && one.every((byte, index) => byte === other[index]);
+export const isEqual = (one, other) => one.length === other.length && one.every((byte, index) => byte === other[index]);
 
 /** The writes that concern one watch. */
-class Guard {
-  #clock;
-  /** @type {Set<Write>} */
-  #writes = new Set();
-  #onIdle = () => {};
-  /** Whether one has been in progress since the latest read began. */
-  isStale = false;
+export class Guard {
+  #transport;
+  /** @type {Map<Write, Write[]>} With each, the later writes to its keys that have ended first. */
+  #inProgress = new Map();
+  #onEnd = () => {};
+  #isReading = false;
+  /** @type {Set<Write>} Those that have been in progress since the read began, in the order in which they began. */
+  writes = new Set();
 
-  /** @param {Transport | undefined} clock */
-  constructor(clock) {
-    this.#clock = clock;
+  /** @param {Transport} transport */
+  constructor(transport) {
+    this.#transport = transport;
   }
 
   get isIdle() {
-    return this.#writes.size === 0;
+    return this.#inProgress.size === 0;
+  }
+
+  get isStale() {
+    return this.writes.size > 0;
+  }
+
+  beginRead() {
+    this.#isReading = true;
+    if (!this.isIdle)
+      this.writes = new Set([...this.#inProgress].flat(2).sort((one, other) => one.number - other.number));
+  }
+
+  endRead() {
+    this.#isReading = false;
+    this.writes.clear();
   }
 
   /** @param {Write} write */
   add(write) {
-    this.#writes.add(write);
+    this.#inProgress.set(write, []);
     write.guards.push(this);
-    this.isStale = true;
+    if (!this.#isReading) return;
+    const later = write.number < writesBegun ? [...this.writes].filter(({ number }) => number > write.number) : [];
+    for (const next of [write, ...later]) {
+      this.writes.delete(next);
+      this.writes.add(next);
+    }
   }
 
   /** @param {Write} write */
   remove(write) {
-    this.#writes.delete(write);
-    if (this.isIdle) this.#onIdle();
+    /** @type {Set<string> | undefined} */
+    let names;
+    for (const [earlier, overtakers] of this.#inProgress) {
+      if (earlier.number >= write.number) break;
+      const written = (names ??= new Set(keysOf(write)?.map(keyName)));
+      if (keysOf(earlier)?.some((key) => written.has(keyName(key)))) overtakers.push(write);
+    }
+    this.#inProgress.delete(write);
+    this.#onEnd();
   }
 
   /**
-   * Waits until the writes in progress may have ended, or `signal` aborts.
+   * Waits until one of the writes in progress may have ended, or `signal` aborts.
    * @param {AbortSignal} signal
    */
   async wait(signal) {
-    if (this.#clock) {
-      await this.#clock.sleep(POLL_INTERVAL_MS, signal);
+    const transport = this.#transport;
+    if (transport.isolatesCalls) {
+      await transport.sleep(POLL_INTERVAL_MS, signal);
       // One that the runtime has cancelled never ends.
-      for (const write of this.#writes) if (this.#clock.now() - write.beganAt > TIMEOUT_MS) this.remove(write);
+      for (const write of this.#inProgress.keys()) if (transport.now() - write.beganAt > TIMEOUT_MS) this.remove(write);
       return;
     }
-    await new Promise((resolve) => signal.addEventListener('abort', (this.#onIdle = () => resolve(undefined))));
-    signal.removeEventListener('abort', this.#onIdle);
+    await new Promise((resolve) => signal.addEventListener('abort', (this.#onEnd = () => resolve(undefined))));
+    signal.removeEventListener('abort', this.#onEnd);
   }
 }

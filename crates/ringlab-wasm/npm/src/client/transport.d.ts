@@ -19,8 +19,8 @@ export interface Transport {
   readonly keepsOrder?: boolean;
   /** Orders the calls of all its clients. Only a `Store` has one. */
   readonly order?: Order;
-  /** The writes of all its clients. Without it, each client follows only its own. */
-  readonly ownWrites?: OwnWrites;
+  /** The writes of a `Store`'s synchronous methods, which each of its clients treats as its own. */
+  readonly directWrites?: OwnWrites;
   /** Throws if the store has been closed. */
   checkOpen?(): void;
   /**

@@ -3,7 +3,6 @@
 import { Store as RawStore } from '#wasm';
 
 import { PAGE_SIZE } from '../client/listing.mjs';
-import { OwnWrites } from '../client/own-writes.mjs';
 import { ready } from '../instance.mjs';
 import { clockOf, storeArguments } from './arguments.mjs';
 import { call } from './reply.mjs';
@@ -34,7 +33,6 @@ export class Backend {
   /** How far `advance` has put the cluster ahead of the system's clock. Undefined if its clock is virtual. */
   lead;
   watches = new Watches();
-  ownWrites = new OwnWrites();
 
   /**
    * @param {() => RawStore} binding Gives the present cluster, or throws `FREED`.
@@ -122,7 +120,6 @@ export class Backend {
       this.saved?.writer.schedule();
       // They do that in a later microtask. Even a write that fails may have changed the key.
       this.watches.wakeKey(operation.key);
-      this.ownWrites.note(operation.key);
     }
     return execute(cluster, operation, r, w);
   }

@@ -211,7 +211,7 @@ export class Store extends Handle {
   import(backup, options = {}) {
     const [mode, bytes] = [checkedImportMode(options), toBytes('the backup', backup, true)];
     const imported = this.#administer('import', (cluster) => importAtOnce(cluster, bytes, mode));
-    this.#backend.ownWrites.note();
+    this.#transport.directWrites.note();
     if (mode.replace) this.#transport.noteReplacement();
     return imported;
   }
@@ -311,7 +311,9 @@ export class Store extends Handle {
    * @param {{ r?: number, w?: number }} options
    */
   #execute(action, operation, options) {
-    return call(action, operation.key, () => this.#backend.execute(operation, options));
+    const result = call(action, operation.key, () => this.#backend.execute(operation, options));
+    if (operation.op !== 'get') this.#transport.directWrites.note(operation, result);
+    return result;
   }
 
   /**

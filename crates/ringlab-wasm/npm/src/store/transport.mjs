@@ -3,6 +3,7 @@
 import { newOperation } from '../client/arguments.mjs';
 import { CLEARED, aborted } from '../client/errors.mjs';
 import { digestOf } from '../client/live-list.mjs';
+import { OwnWrites } from '../client/own-writes.mjs';
 import { bytesOf } from '../client/value.mjs';
 import { nextTask } from '../host.mjs';
 import { Draft, exportSteps, importAtOnce, isFile, readFile } from './backup.mjs';
@@ -30,6 +31,7 @@ export class StoreTransport {
   watchWaitMs = Infinity;
   nextTask = nextTask;
   clears = new Clears();
+  directWrites = new OwnWrites();
   /** A request that it has let through runs in a method whose name ends in `InTurn`. */
   #requests = new ImportQueue();
   #backend;
@@ -39,7 +41,6 @@ export class StoreTransport {
   constructor(backend) {
     this.#backend = backend;
     this.order = new CallOrder({ isSaved: backend.saved !== undefined });
-    this.ownWrites = backend.ownWrites;
     this.description = backend.saved?.name ?? 'in memory';
   }
 

@@ -3,7 +3,6 @@
 import { checkRules } from '../../client/arguments.mjs';
 import { Client } from '../../client/client.mjs';
 import { ClientError } from '../../client/errors.mjs';
-import { OwnWrites } from '../../client/own-writes.mjs';
 import { link } from '../../client/semaphore.mjs';
 import { TIMEOUT_MS } from '../../client/sender.mjs';
 import { nextTask } from '../../host.mjs';
@@ -72,7 +71,6 @@ class TabTransport {
   watchWaitMs = Infinity;
   keepsOrder = true;
   nextTask = nextTask;
-  ownWrites = new OwnWrites();
   #name;
   #peer;
   /** @type {Set<Member>} */
