@@ -67,7 +67,7 @@ export interface ClientOptions<K extends Key = Key> extends RequestOptions {
   merge?: Merge<K> | undefined;
   /**
    * How many requests may be in progress at once, apart from watches. Further calls wait.
-   * Requests for one key may use at most three quarters of this limit. Default: 64.
+   * Writes, and the requests for one key, may use at most three quarters of this limit. Default: 96.
    */
   concurrency?: number | undefined;
 }

@@ -12,8 +12,11 @@ export const TIMEOUT_MS = 10_000;
 const TIMEOUT_MAX_MS = 2 ** 31 - 1;
 const RETRIES = 3;
 /** Each request in progress takes one of the server's connections. */
-const CONCURRENCY = 64;
-/** The part of the concurrency that one key may use. So may all batches together, and all listings. */
+const CONCURRENCY = 96;
+/**
+ * The part of the concurrency that one key may use. So may all batches together, all listings, and all writes, which a gateway
+ * can hold for seconds. Among the writes, one key or the batches again get this part.
+ */
 const LANE_SHARE = 3 / 4;
 /** How long a watch's request stays at an address that the client has left. It may be about to be answered. */
 const FAILOVER_GRACE_MS = 500;
@@ -36,6 +39,8 @@ export class Sender {
   #defaults;
   #requests;
   #lanes;
+  /** @type {{ all: Semaphore, lanes: Semaphores } | undefined} Undefined if a read must not overtake a write. */
+  #writes;
   /** @type {Set<() => void>} Each is called when the address changes. */
   #onFailover = new Set();
   /** The address for the next call. It changes only after a failure. */
@@ -50,7 +55,9 @@ export class Sender {
     this.#defaults = defaults;
     const concurrency = defaults.concurrency ?? (transport.isolatesCalls ? Infinity : CONCURRENCY);
     this.#requests = new Semaphore(concurrency);
-    this.#lanes = new Semaphores(Math.max(Math.floor(concurrency * LANE_SHARE), 1));
+    this.#lanes = new Semaphores(shareOf(concurrency));
+    if (!transport.order && concurrency > 1)
+      this.#writes = { all: new Semaphore(shareOf(concurrency)), lanes: new Semaphores(shareOf(shareOf(concurrency))) };
   }
 
   /** @param {CallOptions} options */
@@ -128,7 +135,8 @@ export class Sender {
       );
     };
     const lane = operations.length === 1 ? `key ${keyName(operations[0].key)}` : 'batch';
-    const abort = await this.#repeat(lane, options, async (request) => {
+    const mayBeHeld = operations.some(({ op, isConfirmed }) => op !== 'get' || isConfirmed);
+    const abort = await this.#repeat(lane, mayBeHeld, options, async (request) => {
       const sent = pending.map((index) => operations[index]);
       const outcome = await this.#transport.execute(sent, request);
       pending.forEach((index, position) => {
@@ -150,7 +158,7 @@ export class Sender {
     if (this.#transport.keepsOrder) return this.#transport.list(query, this.requestOf(options));
     /** @type {Page | Failed} */
     let page = { keys: [] };
-    const abort = await this.#repeat('list', options, async (request) => {
+    const abort = await this.#repeat('list', false, options, async (request) => {
       page = await this.#transport.list(query, request);
       return { failure: isTransient(page.error) ? page.error : undefined, isFinal: false };
     });
@@ -219,25 +227,29 @@ export class Sender {
   /**
    * Like `#tryAddresses`, once the call's lane and the client have room for it. The wait counts towards its timeout.
    * @param {string} lane
+   * @param {boolean} isWrite
    * @param {CallOptions} options
    * @param {Attempt} attempt
    */
-  async #repeat(lane, options, attempt) {
+  async #repeat(lane, isWrite, options, attempt) {
     const { timeout, signal } = this.limitsOf(options);
-    const inLane = this.#lanes.get(lane);
-    let left = inLane.tryAcquire() ? timeout : await acquireWithin(inLane, this.#transport, { timeout, signal });
-    if (typeof left !== 'number') return { error: left };
+    const writes = isWrite ? this.#writes : undefined;
+    const lanes = writes?.lanes ?? this.#lanes;
+    const gates = [lanes.get(lane), ...(writes ? [writes.all] : []), this.#requests];
+    let [left, passed] = [timeout, 0];
     try {
-      if (!this.#requests.tryAcquire())
-        left = await acquireWithin(this.#requests, this.#transport, { timeout: left, signal });
-      if (typeof left !== 'number') return { error: left };
-      try {
-        return await this.#tryAddresses(options, attempt, left);
-      } finally {
-        this.#requests.release();
+      for (const gate of gates) {
+        const outcome = gate.tryAcquire()
+          ? left
+          : await acquireWithin(gate, this.#transport, { timeout: left, signal });
+        if (typeof outcome !== 'number') return { error: outcome };
+        left = outcome;
+        passed += 1;
       }
+      return await this.#tryAddresses(options, attempt, left);
     } finally {
-      this.#lanes.release(lane);
+      while (passed > 1) gates[(passed -= 1)].release();
+      if (passed > 0) lanes.release(lane);
     }
   }
 
@@ -277,6 +289,9 @@ export class Sender {
     }
   }
 }
+
+/** @param {number} concurrency */
+const shareOf = (concurrency) => Math.max(Math.floor(concurrency * LANE_SHARE), 1);
 
 /**
  * Whether the same request may succeed later or at another address.

@@ -123,6 +123,22 @@ export function retries(check, { connect }) {
     assert.equal((await connect(url).list().next()).value, 'a');
   });
 
+  check('no get waits behind writes that the server holds, and none of those fails', async (servers) => {
+    const held = [];
+    let isHolding = true;
+    const url = await servers.mock(({ method }, response) => {
+      if (method === 'GET') found('x')(response);
+      else if (isHolding) held.push(response);
+      else stored(response);
+    });
+    const db = connect(url);
+    const puts = Array.from({ length: 400 }, (_, id) => db.put(id % 2 ? 'busy' : `key${id}`, 'x'));
+    for (const key of ['other', 'busy']) assert.equal((await db.get(key)).text(), 'x');
+    isHolding = false;
+    held.forEach((response) => stored(response));
+    await Promise.all(puts);
+  });
+
   check('other failures are not repeated', async (servers) => {
     const { url, requests } = await scripted(servers, reply(507, error('disk_full', false)));
     assert.equal((await fails(connect(url).put('k', 'x'), 'disk_full')).status, 507);
