@@ -125,7 +125,7 @@ impl Store {
 
     /// Reads a key. Returns the address of its record.
     ///
-    /// In this method and the next four, the parameters of the type `usize` are the lengths of arguments
+    /// In this method and the next five, the parameters of the type `usize` are the lengths of arguments
     /// in the [buffer](reserve_arguments).
     pub fn read(&mut self, key: usize, r: Option<f64>) -> Result<usize, JsValue> {
         let options = ReadOptions::new().set(r.map(count), ReadOptions::r);
@@ -137,6 +137,13 @@ impl Store {
     #[wasm_bindgen(js_name = readWatched)]
     pub fn read_watched(&mut self, key: usize) -> Result<usize, JsValue> {
         let found = arguments::with([key], |[key]| self.0.read_watched(key));
+        results::write(|out| out.found(&found?))
+    }
+
+    /// Like [`Self::read`], but the state is then as safe as an acknowledged write.
+    #[wasm_bindgen(js_name = readConfirmed)]
+    pub fn read_confirmed(&mut self, key: usize) -> Result<usize, JsValue> {
+        let found = arguments::with([key], |[key]| self.0.read_confirmed(key));
         results::write(|out| out.found(&found?))
     }
 

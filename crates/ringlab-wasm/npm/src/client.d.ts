@@ -212,7 +212,8 @@ export interface Client<K extends Key = Key> {
   /**
    * Reads a key, calls `change`, and writes the result if the key is unchanged. Otherwise it starts
    * again, so `change` may run several times. Resolves to the new value, whose `expiresAt` is
-   * undefined if `ttl` is given, because the server computes that deadline.
+   * undefined if `ttl` is given, because the server computes that deadline. If `change` leaves the
+   * key as it is, a second read makes that state as safe as an acknowledged write.
    *
    * One client's updates of a key run in turn. Where the server has no conditional writes, it needs
    * `merge`: concurrent updates then become siblings, which suits a set but not a counter.
@@ -270,7 +271,10 @@ export type ClientErrorCode =
 export class ClientError extends Error {
   private constructor();
   readonly code: ClientErrorCode;
-  /** Whether the write may have taken effect, or still may. If false, it is safe to repeat. */
+  /**
+   * Whether the write may have taken effect, or still may. If false, it is safe to repeat. If true, a get does not settle
+   * it: repeat it as an `update` whose function does nothing when it finds its own change.
+   */
   readonly mayBeStored: boolean;
   /** The HTTP status, if there was a response. */
   readonly status: number | undefined;

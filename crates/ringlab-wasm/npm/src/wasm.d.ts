@@ -118,9 +118,10 @@ declare module '#wasm' {
       names: string[], weights: Float64Array, zones: string[], settingNames: string[], settingValues: string[],
       virtualNodes: Maybe<number>, startMillis: Maybe<number>,
     );
-    /** In this method and the next four, keys, values and strings are the lengths of what `reserveArguments` holds. */
+    /** In this method and the next five, keys, values and strings are the lengths of what `reserveArguments` holds. */
     read(key: number, r: Maybe<number>): number;
     readWatched(key: number): number;
+    readConfirmed(key: number): number;
     write(
       key: number, value: number, contentType: number, context: number, ifMatch: number, ifAbsent: boolean,
       ttl: Maybe<number>, expiresAt: Maybe<number>, r: Maybe<number>, w: Maybe<number>,

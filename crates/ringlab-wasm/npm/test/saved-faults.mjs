@@ -184,6 +184,30 @@ function storage(test) {
     ]);
   });
 
+  test('repeating a write that is in memory only succeeds only once it is saved', async (tab) => {
+    const seen = await tab.evaluate(async () => {
+      const [db, { transaction }] = [await Store.connect('shop'), IDBDatabase.prototype];
+      await db.batch(['removed', 'deleted'].map((key) => ({ op: 'put', key, value: 'x' })));
+      const writes = [
+        () => db.update('added', (old) => (old ? undefined : 'x')),
+        () => db.update('removed', () => null),
+        () => db.delete('deleted'),
+      ];
+      const codes = async () =>
+        (await Promise.all(writes.map((write) => outcome(write())))).map((text) => text.split(':')[0]);
+      IDBDatabase.prototype.transaction = function (tables, mode, options) {
+        if (mode === 'readwrite') throw new DOMException('scripted', 'QuotaExceededError');
+        return transaction.call(this, tables, mode, options);
+      };
+      const refused = [...(await codes()), ...(await codes())];
+      IDBDatabase.prototype.transaction = transaction;
+      return [new Set(refused), new Set(await codes()), Object.keys((await rows('shop')).records)].map((all) => [
+        ...all,
+      ]);
+    });
+    assert.deepEqual(seen, [['disk_full'], ['ok'], ['added']]);
+  });
+
   test('it opens and deletes without any space, and without the file of a large value', async (first) => {
     const { profile, visit } = onDisk(first.url());
     await visit(async () => {

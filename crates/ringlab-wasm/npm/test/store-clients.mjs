@@ -24,6 +24,7 @@ export function storeClients(folder) {
     return store;
   };
   order(Store);
+  updates(Store);
   bytes(Store, require);
   closedStores(filled);
   imports(filled, require('ringlab/client').connect);
@@ -118,6 +119,26 @@ function order(Store) {
         end(store);
       })();
       assert.deepEqual([(await db.batch(interrupted))[0].error.code, store.list()], ['aborted', []]);
+    }
+  });
+}
+
+function updates(Store) {
+  check('store client: an update that changes nothing leaves its result on a quorum', async () => {
+    const alone = { r: 1, w: 1 };
+    for (const [write, change, expected] of [
+      [(store) => store.put('cart', 'tea, jam', alone), () => undefined, 'tea, jam'],
+      [(store) => store.delete('cart', alone), () => null, undefined],
+    ]) {
+      const store = new Store({ nodes: ['a', 'b', 'c'], settings: { 'anti-entropy': false } });
+      store.put('cart', 'tea');
+      store.crash('b', 'c');
+      write(store);
+      store.restart('b');
+      assert.equal((await store.connect().update('cart', change))?.text(), expected);
+      store.crash('a');
+      store.restart('c');
+      assert.equal(store.get('cart')?.text(), expected);
     }
   });
 }

@@ -192,6 +192,7 @@ export function newOperation(op, key) {
     ifMatch: undefined,
     ifAbsent: undefined,
     by: undefined,
+    isConfirmed: undefined,
     startedAt: undefined,
   };
 }

@@ -413,18 +413,30 @@ export class Client {
     const turn = await this.#turns.take(name, this.#sender.limitsOf(options));
     if ('code' in turn) throw requestError('update', read.key, turn);
     try {
-      for (let round = 0; round < attempts; round += 1) {
-        if (round > 0) await this.#sender.backOff({ round: round - 1, firstMs: UPDATE_BACKOFF_MS, signal });
-        const found = unwrap(
-          'update',
-          read,
-          this.#sender.executeNow(read, options) ?? (await this.#sender.executeOne(read, options)),
-        );
+      /** @type {Success | undefined} A newer state that the previous round found while it confirmed its own. */
+      let confirmed;
+      for (let round = 0; round < attempts || confirmed; round += 1) {
+        if (round > 0 && !confirmed)
+          await this.#sender.backOff({ round: round - 1, firstMs: UPDATE_BACKOFF_MS, signal });
+        /** @type {Success} */
+        const found =
+          confirmed ??
+          unwrap(
+            'update',
+            read,
+            this.#sender.executeNow(read, options) ?? (await this.#sender.executeOne(read, options)),
+          );
         const entry = this.#toEntry(read.key, found, merging);
         const old = isPromise(entry) ? await entry : entry;
         const changed = suspend(updater.run(old));
         const data = isPromise(changed) ? await turn.waitFor(changed) : changed;
-        if (data === undefined || (data === null && !old)) return old;
+        if (data === undefined || (data === null && !old)) {
+          // What was read may be a failed write that only one replica has.
+          confirmed ??= await this.#confirm(read, options);
+          if (confirmed.etag === found.etag) return old;
+          continue;
+        }
+        confirmed = undefined;
         const write = replacement(read, found, data, old, options);
         let result = this.#sender.executeNow(write, options) ?? (await this.#sender.executeOne(write, options));
         if (result.error?.code === 'unsupported' && !result.error.mayBeStored)
@@ -442,6 +454,20 @@ export class Client {
     }
     const message = `another writer changed the key first in each of ${attempts} attempts; raise \`attempts\`, or spread the writes over more keys`;
     throw requestError('update', read.key, { code: 'contention', message, mayBeStored: false });
+  }
+
+  /**
+   * Reads a key again, and gives a state that is as safe as an acknowledged write.
+   * @param {Operation} read
+   * @param {api.CallOptions} options
+   */
+  async #confirm(read, options) {
+    const get = { ...read, isConfirmed: true };
+    return unwrap(
+      'update',
+      get,
+      this.#sender.executeNow(get, options) ?? (await this.#sender.executeOne(get, options)),
+    );
   }
 
   /**

@@ -17,6 +17,7 @@ import {
 } from './network.mjs';
 import {
   batchExchange,
+  confirmExchange,
   incrementExchange,
   keyExchange,
   listExchange,
@@ -64,6 +65,7 @@ export class HttpTransport {
     const [first] = operations;
     if (first.op === 'increment') return this.#write(first, incrementExchange(first, request), request);
     if (first.op === 'touch') return this.#write(first, touchExchange(first, request), request);
+    if (first.isConfirmed) return this.#send(confirmExchange(first), request);
     const isRead = operations.every(({ op }) => op === 'get');
     const alone = operations.length === 1 ? keyExchange(first, request) : undefined;
     if (isRead) return this.#send(alone ?? batchExchange(operations, request), request);

@@ -119,6 +119,8 @@ export interface Operation {
   ifAbsent?: boolean;
   /** What an increment adds. */
   by?: number;
+  /** Makes a get answer only with a state that is as safe as an acknowledged write. Such a get is never part of a batch. */
+  isConfirmed?: boolean;
   /** When its call began, by `Order.now`. If set, a `Store` refuses the operation after a later clear. */
   startedAt?: number;
 }

@@ -86,16 +86,37 @@ export function touchExchange({ key, ttl }, { r, w }) {
 }
 
 /**
+ * Asks for a key's state once a quorum has it.
+ * @param {Operation} get
+ * @returns {Exchange<Result[]>}
+ */
+export function confirmExchange({ key }) {
+  const exchange = watchExchange([{ key }], 0, true);
+  return {
+    ...exchange,
+    parse(response, body) {
+      const changes = exchange.parse(response, body)?.changes;
+      return changes?.length === 1 ? [changes[0].result] : undefined;
+    },
+  };
+}
+
+/**
  * @param {WatchedKey[]} keys
  * @param {number} waitMs
+ * @param {true} [confirm]
  * @returns {Exchange<Changes>}
  */
-export function watchExchange(keys, waitMs) {
+export function watchExchange(keys, waitMs, confirm) {
   return {
     method: 'POST',
     path: '/v1/watch',
     headers: JSON_BODY,
-    body: JSON.stringify({ keys: keys.map(({ key, after }) => ({ key: escape(key), after })), wait_ms: waitMs }),
+    body: JSON.stringify({
+      keys: keys.map(({ key, after }) => ({ key: escape(key), after })),
+      wait_ms: waitMs,
+      confirm,
+    }),
     parse(response, body) {
       if (response.status !== 200) return undefined;
       /** @type {{ index: number }[]} */

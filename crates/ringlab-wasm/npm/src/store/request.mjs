@@ -27,6 +27,7 @@ let buffer = NO_BYTES;
  */
 export function execute(cluster, operation, r, w) {
   const { op, key, ttl } = operation;
+  if (operation.isConfirmed) return decodeRecord(cluster.readConfirmed(passKey(key)));
   if (op === 'get') return decodeRecord(cluster.read(passKey(key), r));
   if (op === 'increment') return decodeCount(cluster.increment(passKey(key), operation.by ?? 1, ttl, r, w));
   if (op === 'touch') return { expiresAt: cluster.touch(passKey(key), /** @type {number} */ (ttl), r, w) };

@@ -150,6 +150,8 @@ export class SimulatedTransport {
  * @returns {RawOperation}
  */
 function toRawOperation(operation, startTime) {
+  // A watch that does not wait confirms its state.
+  if (operation.isConfirmed) return { op: 'watch', key: new Uint8Array(operation.key), wait_ms: 0 };
   const fields = batchFields({ ...operation, expiresAt: shift(operation.expiresAt, -startTime) });
   return { ...fields, key: new Uint8Array(operation.key), value: new Uint8Array(operation.value ?? []) };
 }

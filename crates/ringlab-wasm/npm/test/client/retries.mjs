@@ -88,6 +88,25 @@ export function retries(check, { connect }) {
     }
   });
 
+  check('an update that changes nothing has its state confirmed, and goes on from a newer one', async (servers) => {
+    const state = (change) => reply(200, { changes: [{ index: 0, ...change }] });
+    const holds = (text) =>
+      state({ status: 200, etag: `"${text}"`, siblings: [{ value: btoa(text), content_type: 'text/plain' }] });
+    const add = (old) => (old?.text().includes('b') ? undefined : `${old?.text()}b`);
+    for (const [answers, expected] of [
+      [[refused, holds('ab')], 'ab'],
+      [[holds('abc')], 'abc'],
+      [[holds('ac'), stored], 'acb'],
+    ]) {
+      const { url, requests } = await scripted(servers, found('ab', '"ab"'), ...answers);
+      assert.equal((await connect(url).update('k', add)).text(), expected);
+      assert.deepEqual(JSON.parse(requests[1].body), { keys: [{ key: 'k' }], wait_ms: 0, confirm: true });
+      assert.equal(requests.length, 1 + answers.length);
+    }
+    const { url } = await scripted(servers, found('ab', '"ab"'), state({ status: 503, ...error('timeout', true) }));
+    await fails(connect(url, { retries: 0 }).update('k', add), 'timeout');
+  });
+
   check('a live list outlasts failures, and sorts what the server cannot', async (servers) => {
     const listing = (...keys) =>
       reply(200, {

@@ -43,12 +43,17 @@ export class SavedTransport extends StoreTransport {
       const error = Array.isArray(failures) ? failures[position] : failures.error;
       outcomes[index] = error ? { error } : results[index];
     }
+    for (const [index, { key, isConfirmed }] of operations.entries()) {
+      if (isConfirmed && !outcomes[index].error)
+        outcomes[index] = (await awaitStorage(this.#saved.writer.ensureSaved(key), request, false)) ?? outcomes[index];
+    }
     return this.respond(outcomes);
   }
 
   /** @type {NonNullable<Transport['executeNow']>} */
   executeNow(operation, quorum) {
-    const mustWait = operation.op !== 'get' || this.#saved.staleness || this.#saved.needsConfirmation;
+    const mustWait =
+      operation.op !== 'get' || operation.isConfirmed || this.#saved.staleness || this.#saved.needsConfirmation;
     return mustWait ? undefined : super.executeNow(operation, quorum);
   }
 

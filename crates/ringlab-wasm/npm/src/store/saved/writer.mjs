@@ -103,6 +103,20 @@ export class Writer {
   }
 
   /**
+   * Waits until a key's present state has been committed. If that has failed before, tries it again.
+   * @param {Uint8Array} key
+   * @returns {Promise<{ error: Failure } | undefined>}
+   */
+  async ensureSaved(key) {
+    if (!this.isWritingImport) await this.busy;
+    const names = [nameOf(key), ALL_RECORDS];
+    const failure = () => [...this.#failed].find(([failed]) => names.includes(nameOf(failed)))?.[1].error;
+    if (failure()) await this.retry();
+    const error = failure();
+    return error && { error: toFailure(error, false) };
+  }
+
+  /**
    * Replaces the changes so far with one that deletes all records, and gives its failure, if any.
    * @param {RawStore} cluster The empty one, whose changes follow.
    * @param {Clear} clear

@@ -2,7 +2,7 @@
 //
 // All peers listen on the store's channel. Each also has a channel of its own, so that only it gets the answers to its calls.
 // Releases meet when a site is updated. So `Ping`, `Announcement` and the names in `names.mjs` must never change, and a change
-// to anything else needs a new `PROTOCOL`. The exception is a new message that a peer can do without, since older ones ignore it.
+// to anything else needs a new `PROTOCOL`. The exception is a new message or field that a peer can do without, since older ones ignore it.
 
 import type { Backup, Failure, ImportMode, ListQuery, ListState, Operation, Request, WatchedKey } from '../../client/transport.js';
 import type { Metadata } from '../saved/database.mjs';
