@@ -12,6 +12,7 @@ import { programs, replay } from '../programs.mjs';
 import { nightly } from '../tier.mjs';
 import { home, node, packed, tool } from '../workspace.mjs';
 import { adapters } from './adapters.mjs';
+import { sharedCases } from './cases.mjs';
 import { inMemory } from './in-memory.mjs';
 import { isolation } from './isolation.mjs';
 import { nestjs } from './nestjs.mjs';
@@ -53,6 +54,7 @@ function examplesIn(page) {
 const require = createRequire(join(folder, 'package.json'));
 const entries = { ...require('ringlab/client'), ...require('ringlab/keyv'), ...require('ringlab/unstorage') };
 retries(checkWithServers, entries);
+sharedCases(checkWithServers, { ...entries, ...require('ringlab/store') });
 stores(checkWithServers, entries);
 for (const program of programs) {
   checkWithServers(`${program.name} has the answers of Rust`, async (servers) =>
