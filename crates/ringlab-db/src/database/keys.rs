@@ -26,7 +26,9 @@ impl Database {
     pub async fn get(&self, key: impl AsRef<[u8]>) -> kv::Result<Option<Bytes>> {
         let key = key.as_ref();
         self.state.pacing.before_get().await;
-        if let Some((record, _)) = self.read_directly(key, Quorum::default()) {
+        if key.len() <= kv::KEY_BYTES_MAX
+            && let Some((record, _)) = self.read_directly(key, Quorum::default())
+        {
             return only_value(&record);
         }
         let operation = ReadOptions::new().into_operation(key)?;
