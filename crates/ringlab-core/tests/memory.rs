@@ -4,7 +4,7 @@
 #![cfg(test)]
 #![cfg(not(target_arch = "wasm32"))]
 
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use allocation_counter::measure;
 use ringlab_core::kv::WriteOptions;
@@ -16,7 +16,9 @@ const HOUR: Duration = Duration::from_secs(60 * 60);
 
 fn nodes(count: usize) -> ClusterBuilder {
     let names = (0..count).map(|number| format!("node-{number}"));
-    Cluster::builder().nodes(names).virtual_nodes(8)
+    // On the system's clock, the nodes' periodic work would depend on how fast the test runs.
+    let builder = Cluster::builder().start_time(UNIX_EPOCH + HOUR);
+    builder.nodes(names).virtual_nodes(8)
 }
 
 /// Returns the most that a copy of `cluster` grows by while it overwrites `keys` values.
