@@ -13,7 +13,8 @@ use std::ffi::OsStr;
 use anyhow::Result;
 use clap::Args;
 use ringlab_client::Sibling;
-use ringlab_client::http::{Client, Quorum, Versions, decode_key};
+use ringlab_client::http::{Client, decode_key};
+use ringlab_client::kv::{self, ReadOptions, Versions};
 use serde_json::{Value, json};
 
 pub(crate) use self::batch::{RunBatch, in_batches};
@@ -40,13 +41,18 @@ impl KeyOptions {
         parse_key(argument, self.encoded)
     }
 
+    fn read(&self, client: &Client, key: &[u8]) -> kv::Result<Versions> {
+        client.read_with(key, ReadOptions::new().with(self.r, ReadOptions::r))
+    }
+
     /// Returns advice if `key` seems to come from `list`: it is missing, but exists once decoded.
     fn encoding_hint(&self, client: &Client, key: &[u8]) -> Option<String> {
         let decoded = decode_key(key).ok()?;
         // The hint is optional, so a read that fails must not fail the command.
         let exists = |key: &[u8]| {
-            let read = client.get(key, Quorum::new(self.r, None));
-            read.ok().map(|read| !read.values.is_empty())
+            self.read(client, key)
+                .ok()
+                .map(|read| !read.values.is_empty())
         };
         (!self.encoded && decoded != key && exists(&decoded)? && !exists(key)?).then(|| {
             format!(
@@ -56,6 +62,18 @@ impl KeyOptions {
         })
     }
 }
+
+/// Applies a flag, if it was given, to the options of a call.
+trait With: Sized {
+    fn with<T>(self, flag: Option<T>, set: impl FnOnce(Self, T) -> Self) -> Self {
+        match flag {
+            Some(value) => set(self, value),
+            None => self,
+        }
+    }
+}
+
+impl<Options> With for Options {}
 
 fn parse_key(argument: &OsStr, is_encoded: bool) -> Result<Vec<u8>> {
     let bytes = argument.as_encoded_bytes();

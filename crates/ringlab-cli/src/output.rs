@@ -9,7 +9,7 @@ use anyhow::Result;
 use clap::Args;
 use clap::builder::FalseyValueParser;
 use indicatif::{ProgressBar, ProgressStyle};
-use ringlab_client::ApiError;
+use ringlab_client::{ApiError, kv};
 use serde_json::{Value, json};
 
 /// The options that the client library's messages name, and the flags that set them.
@@ -74,7 +74,8 @@ impl Output {
             // The reader, such as `head`, has left. Shells report this status for SIGPIPE.
             return ExitCode::from(141);
         }
-        let cause = error.downcast_ref::<ApiError>();
+        let cause = cause_of(&error);
+        let cause = cause.as_ref();
         let code = cause.map_or(ApiError::FAILED, |cause| &cause.code);
         let may_be_stored = cause.is_some_and(|cause| cause.may_be_stored);
         let message = format!("{error:#}");
@@ -95,6 +96,15 @@ impl Output {
             .ok();
         ExitCode::from(cause.map_or(1, exit_status))
     }
+}
+
+/// Returns the error of the server or the client that led to `error`.
+fn cause_of(error: &anyhow::Error) -> Option<ApiError> {
+    let of_key = error
+        .downcast_ref::<kv::Error>()
+        .cloned()
+        .map(ApiError::from);
+    of_key.or_else(|| error.downcast_ref().cloned())
 }
 
 fn exit_status(error: &ApiError) -> u8 {

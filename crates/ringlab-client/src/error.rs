@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use ringlab_core::kv::{self, Code};
 use serde::{Deserialize, Serialize};
 
 /// The `error` member of a failed response, or a client's own failure in the same form.
@@ -36,15 +37,31 @@ impl ApiError {
     /// have been [stored](Self::may_be_stored).
     #[must_use]
     pub fn is_transient(&self) -> bool {
-        const CODES: [&str; 6] = [
-            "connection_failed",
-            "request_timeout",
-            "timeout",
-            "overloaded",
-            "unavailable",
-            "quorum_unreachable",
-        ];
-        CODES.contains(&self.code.as_str())
+        Code::from_name(&self.code).is_some_and(Code::is_transient)
+    }
+
+    /// Withdraws the warning that the request may take effect, unless it was a write.
+    #[cfg(feature = "http")]
+    pub(crate) const fn uncertain_only_if(mut self, is_write: bool) -> Self {
+        self.may_be_stored &= is_write;
+        self
+    }
+}
+
+impl From<kv::Error> for ApiError {
+    fn from(error: kv::Error) -> Self {
+        Self {
+            may_be_stored: error.may_be_stored(),
+            ..Self::new(error.code().name(), error.to_string())
+        }
+    }
+}
+
+/// A code that only a later release knows becomes [`Code::Internal`].
+impl From<ApiError> for kv::Error {
+    fn from(error: ApiError) -> Self {
+        let code = Code::from_name(&error.code).unwrap_or(Code::Internal);
+        Self::new(code, error.message).with_may_be_stored(error.may_be_stored)
     }
 }
 

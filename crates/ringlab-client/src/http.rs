@@ -1,68 +1,58 @@
-//! A blocking client for the server's HTTP API.
+//! A blocking client for the server's HTTP API, including its administration.
 //!
 //! ```no_run
-//! use ringlab_client::http::{Client, Condition, Options, Quorum, WriteOptions};
-//! use ringlab_client::{ApiError, Batch, Operation};
+//! use std::time::Duration;
+//! use ringlab_client::http::{Client, Options};
+//! use ringlab_client::kv::{Code, WriteOptions};
 //!
 //! let client = Client::new(Options::new("http://127.0.0.1:3000".parse()?))?;
-//! let mut options = WriteOptions::default();
-//! options.ttl = Some(1800);
-//! client.put("session:7", "ada", &options)?;
+//! let session = WriteOptions::new().ttl(Duration::from_secs(1800));
+//! client.put_with("session:7", "ada", session.clone())?;
 //!
 //! // Replace the value unless someone else has changed it since the read.
-//! let read = client.get("session:7", Quorum::default())?;
-//! options.condition = Some(read.etag.map_or(Condition::Absent, Condition::Matches));
-//! match client.put("session:7", "grace", &options) {
-//!     Err(error) if error.code == ApiError::PRECONDITION_FAILED => println!("changed meanwhile"),
+//! let read = client.read("session:7")?;
+//! match client.put_with("session:7", "grace", session.condition(read.unchanged())) {
+//!     Err(error) if error.code() == Code::PreconditionFailed => println!("changed meanwhile"),
 //!     result => println!("the new ETag is {:?}", result?.etag),
 //! }
 //!
-//! let mut batch = Batch::default();
-//! for key in client.list("session:", Quorum::default()).take(Batch::OPERATIONS_MAX) {
-//!     batch.operations.push(Operation::delete(key?));
-//! }
-//! for result in client.batch(&batch, Quorum::default())? {
-//!     result.error.map_or(Ok(()), Err)?;
+//! for key in client.list("session:") {
+//!     client.delete(key?)?;
 //! }
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
+//!
+//! The methods for keys use the types of [`kv`]. [`Client::batch`] and [`Client::request`] pass the API's
+//! JSON documents as they are, and so fail with an [`ApiError`].
 
 mod keys;
 mod listing;
 mod batch;
-mod increment;
 mod watch;
-mod pinning;
+mod connector;
 
 use std::ffi::OsStr;
 use std::fmt::Display;
-use std::hash::{BuildHasher, RandomState};
-use std::io::{BufReader, ErrorKind};
+use std::io::{self, BufReader, ErrorKind, Read};
 use std::net::IpAddr;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
 
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode, percent_encode};
+use ringlab_core::kv::{self, Code};
+use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 pub use ureq::http::{Method, StatusCode, Uri};
-use ureq::tls::TlsConfig;
 use ureq::{Agent, Body, http};
 
-pub use self::increment::IncrementOptions;
-pub use self::keys::{Condition, Quorum, Value, Versions, WriteOptions, Written};
-pub use self::listing::{Entries, Keys, ListOptions, ListedKey};
 pub use self::watch::Watch;
-use crate::ApiError;
+use crate::exchange::{self, Exchange, encode_key};
+pub use crate::exchange::{Quorum, decode_key};
+use crate::{ApiError, request_id, tls};
 
 /// Larger bodies wait for `100 Continue`, so that a refusal is not hidden by a broken pipe.
 const EAGER_BODY_BYTES_MAX: usize = 16 << 10;
 /// Below the server's shortest idle timeout, so that no request is sent on a closing connection.
 const IDLE_MAX: Duration = Duration::from_millis(500);
-/// The code of a response that is not Ringlab's.
-const UNEXPECTED_RESPONSE: &str = "unexpected_response";
-const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
 
 /// A response whose body has yet to be read.
 pub type Response = http::Response<Body>;
@@ -110,13 +100,10 @@ impl Client {
     /// # Errors
     ///
     /// Fails if the file of certificates is unusable.
-    pub fn new(options: Options) -> Result<Self, ApiError> {
-        #[allow(deprecated, reason = "the server uses ring, so it is already linked")]
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
-        let tls = TlsConfig::builder().unversioned_rustls_crypto_provider(provider.clone());
+    pub fn new(options: Options) -> kv::Result<Self> {
+        let tls = tls::config(options.ca_certificate.as_deref())?;
         let timeout = Some(options.timeout);
         let mut config = Agent::config_builder()
-            .tls_config(tls.build())
             .http_status_as_error(false)
             .max_redirects(0)
             .max_idle_age(IDLE_MAX)
@@ -126,14 +113,8 @@ impl Client {
         if is_loopback(&options.url) {
             config = config.proxy(None);
         }
-        let agent = match &options.ca_certificate {
-            Some(path) => pinning::agent(config.build(), provider, path).map_err(|error| {
-                failure(&format!("the CA certificate {}", path.display()), error)
-            })?,
-            None => config.build().new_agent(),
-        };
         Ok(Self {
-            agent,
+            agent: connector::agent(config.build(), tls),
             url: options.url.to_string().trim_end_matches('/').to_owned(),
             token: options.token,
             admin_token: options.admin_token,
@@ -162,25 +143,57 @@ impl Client {
         )
     }
 
-    fn transport_error(&self, error: &ureq::Error, is_write: bool) -> ApiError {
-        let (remedy, may_have_arrived) = match error {
-            ureq::Error::Io(error) if error.kind() == ErrorKind::ConnectionRefused => {
-                ("start it with `ringlab serve`, or correct the URL", false)
-            }
+    fn exchange<T>(&self, exchange: &Exchange<T>) -> kv::Result<T> {
+        let exchange::Request {
+            path,
+            headers,
+            body,
+            is_write,
+        } = &exchange.request;
+        let mut request = match body {
+            Some(body) => self.request(Method::POST, path).bytes(body.to_vec()),
+            None => self.request(Method::GET, path),
+        };
+        request.is_write = *is_write;
+        for (name, value) in headers {
+            request.builder = request.builder.header(*name, value);
+        }
+        let response = request.run().and_then(|response| {
+            let (head, body) = response.into_parts();
+            let body = read_all(body).map_err(|error| self.transport_error(&error.into()))?;
+            let header = |name: &str| {
+                Some(String::from_utf8_lossy(head.headers.get(name)?.as_bytes()).into_owned())
+            };
+            Ok(exchange::Response::new(
+                head.status.as_u16(),
+                header,
+                body.into(),
+            ))
+        });
+        exchange.finish(&self.url, response)
+    }
+
+    fn transport_error(&self, error: &ureq::Error) -> kv::Error {
+        let (code, remedy, may_have_arrived) = match error {
+            ureq::Error::Io(error) if error.kind() == ErrorKind::ConnectionRefused => (
+                Code::Network,
+                "start it with `ringlab serve`, or correct the URL",
+                false,
+            ),
             ureq::Error::Io(error) if error.kind() == ErrorKind::InvalidData => (
+                Code::Network,
                 "check the CA certificate, the URL's scheme and this machine's clock",
                 true,
             ),
-            ureq::Error::Timeout(_) => ("check the server's log, or raise the timeout", true),
-            _ => ("check the URL and the server's log", true),
+            ureq::Error::Timeout(_) => (
+                Code::Timeout,
+                "check the server's log, or raise the timeout",
+                true,
+            ),
+            _ => (Code::Network, "check the URL and the server's log", true),
         };
-        ApiError {
-            may_be_stored: is_write && may_have_arrived,
-            ..ApiError::new(
-                "connection_failed",
-                format!("no answer from {} ({error}); {remedy}", self.url),
-            )
-        }
+        let message = format!("no answer from {} ({error}); {remedy}", self.url);
+        kv::Error::new(code, message).with_may_be_stored(may_have_arrived)
     }
 }
 
@@ -212,18 +225,16 @@ impl Request<'_> {
         self
     }
 
-    /// Marks a `POST` as one that changes nothing.
-    const fn read_only(mut self) -> Self {
-        self.is_write = false;
-        self
+    /// Sets the body.
+    pub fn body(self, content_type: &str, body: Vec<u8>) -> Self {
+        self.header("content-type", Some(content_type.to_owned()))
+            .bytes(body)
     }
 
-    /// Sets the body.
-    pub fn body(mut self, content_type: &str, body: Vec<u8>) -> Self {
+    fn bytes(mut self, body: Vec<u8>) -> Self {
         if body.len() > EAGER_BODY_BYTES_MAX {
             self.builder = self.builder.header("expect", "100-continue");
         }
-        self.builder = self.builder.header("content-type", content_type);
         self.body = body;
         self
     }
@@ -240,18 +251,31 @@ impl Request<'_> {
     ///
     /// Fails if the request is not valid HTTP, or gets no answer.
     pub fn send_unchecked(self) -> Result<Response, ApiError> {
-        let (is_write, mut builder) = (self.is_write, self.builder);
-        if is_write {
-            builder = builder.header("ringlab-request-id", request_id());
-        }
-        let request = builder.uri(self.url).body(self.body);
-        let invalid = "the key, token, context, ETag or content type is not valid in HTTP";
-        let request = request.map_err(|error| failure(invalid, error))?;
+        let is_write = self.is_write;
+        self.run()
+            .map_err(|error| ApiError::from(error).uncertain_only_if(is_write))
+    }
+
+    fn run(self) -> kv::Result<Response> {
+        let id = self.is_write.then(request_id::generate);
+        let Self {
+            client,
+            url,
+            builder,
+            body,
+            ..
+        } = self.header(request_id::HEADER, id);
+        let request = builder.uri(url).body(body).map_err(|error| {
+            kv::Error::new(
+                Code::BadRequest,
+                format!("the path, the token or a header is not valid in HTTP: {error}"),
+            )
+        })?;
         let response = match *request.method() {
-            Method::GET | Method::DELETE => self.client.agent.run(request.map(drop)),
-            _ => self.client.agent.run(request),
+            Method::GET | Method::DELETE => client.agent.run(request.map(drop)),
+            _ => client.agent.run(request),
         };
-        response.map_err(|error| self.client.transport_error(&error, is_write))
+        response.map_err(|error| client.transport_error(&error))
     }
 
     /// Sends the request and returns a successful response.
@@ -265,15 +289,7 @@ impl Request<'_> {
         if response.status().is_success() {
             return Ok(response);
         }
-        let status = response.status().as_u16();
-        let mut error = ApiError::from(response);
-        if !is_write && error.code == UNEXPECTED_RESPONSE && matches!(status, 502..=504) {
-            error = ApiError::new(
-                "unavailable",
-                format!("a proxy answered {status}; check that the server behind it is running"),
-            );
-        }
-        Err(error)
+        Err(ApiError::from(response).uncertain_only_if(is_write))
     }
 
     /// Sends the request and parses the JSON of a successful response.
@@ -292,39 +308,17 @@ impl Request<'_> {
 
 impl From<Response> for ApiError {
     fn from(response: Response) -> Self {
-        let status = response.status();
-        let document: serde_json::Value = read_json(response).unwrap_or_default();
-        Self::deserialize(&document["error"]).unwrap_or_else(|_| {
-            if status == StatusCode::PAYLOAD_TOO_LARGE {
-                let message = "a proxy refused the request as too large; raise its limit, such as \
-                               nginx's client_max_body_size";
-                return Self::new("too_large", message);
-            }
-            let message = format!("unexpected response {status}; check the URL");
-            Self {
-                // A proxy can fail after it has forwarded the request.
-                may_be_stored: status.is_server_error(),
-                ..Self::new(UNEXPECTED_RESPONSE, message)
-            }
-        })
+        let status = response.status().as_u16();
+        let body = read_all(response.into_body()).unwrap_or_default();
+        exchange::server_error(&body)
+            .unwrap_or_else(|| exchange::unexpected("the server", status).into())
     }
 }
 
-/// Returns a unique id, by which the server recognizes a write that a proxy has sent twice.
-fn request_id() -> String {
-    let random = RandomState::new();
-    format!("{:016x}{:016x}", random.hash_one(0), random.hash_one(1))
-}
-
-/// Explains the 404 of a server that is too old to have a route.
-fn unsupported_if_unknown(error: ApiError) -> ApiError {
-    match error.code.as_str() {
-        "not_found" => ApiError::new(
-            "unsupported",
-            "the server has no such route; upgrade it, or check the URL",
-        ),
-        _ => error,
-    }
+fn read_all(body: Body) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    body.into_reader().read_to_end(&mut bytes)?;
+    Ok(bytes)
 }
 
 /// Parses a response's body.
@@ -333,9 +327,7 @@ fn unsupported_if_unknown(error: ApiError) -> ApiError {
 ///
 /// Fails if the connection does, or if the body is not a `T`.
 pub fn read_json<T: DeserializeOwned>(response: Response) -> Result<T, ApiError> {
-    let unreadable = "cannot read the response; check that the URL is that of a Ringlab server";
-    serde_json::from_reader(BufReader::new(response.into_body().into_reader()))
-        .map_err(|error| failure(unreadable, error))
+    serde_json::from_reader(BufReader::new(response.into_body().into_reader())).map_err(unreadable)
 }
 
 /// Percent-encodes a path segment or query parameter.
@@ -343,32 +335,11 @@ pub fn encode(text: impl AsRef<OsStr>) -> String {
     encode_key(text.as_ref().as_encoded_bytes())
 }
 
-fn encode_key(key: &[u8]) -> String {
-    percent_encode(key, ESCAPED).to_string()
-}
-
-/// Decodes a percent-encoded key, as in a listing or an export.
-///
-/// # Errors
-///
-/// Fails if a `%` does not start an escape.
-pub fn decode_key(text: &[u8]) -> Result<Vec<u8>, ApiError> {
-    let is_escape = |rest: &[u8]| {
-        rest.iter()
-            .take(2)
-            .filter(|c| c.is_ascii_hexdigit())
-            .count()
-            == 2
-    };
-    if !text.split(|&byte| byte == b'%').skip(1).all(is_escape) {
-        let problem = "in an encoded key, `%` must precede two hex digits";
-        return Err(failure(problem, "write a percent sign as %25"));
-    }
-    Ok(percent_decode(text).collect())
-}
-
-fn failure(context: &str, cause: impl Display) -> ApiError {
-    ApiError::new(ApiError::FAILED, format!("{context}: {cause}"))
+fn unreadable(cause: impl Display) -> ApiError {
+    let message = format!(
+        "cannot read the response; check that the URL is that of a Ringlab server: {cause}"
+    );
+    ApiError::new(Code::BadResponse.name(), message)
 }
 
 fn is_loopback(url: &Uri) -> bool {

@@ -6,7 +6,7 @@ use std::io::{self, IsTerminal, Write};
 use anyhow::{Result, bail};
 use clap::Args;
 use ringlab_client::ApiError;
-use ringlab_client::http::{Client, Quorum};
+use ringlab_client::http::Client;
 
 use super::{KeyOptions, quote, to_json};
 use crate::ClientCommand;
@@ -24,7 +24,7 @@ pub(crate) struct Get {
 impl ClientCommand for Get {
     fn run(self, client: &Client, output: Output) -> Result<()> {
         let key = self.options.parse(&self.key)?;
-        let read = client.get(&key, Quorum::new(self.options.r, None))?;
+        let read = self.options.read(client, &key)?;
         if output.json {
             output.print(&to_json(&read), &[])?;
         }

@@ -1,12 +1,15 @@
 //! `ringlab increment`.
 
 use std::ffi::OsString;
+use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
-use ringlab_client::http::{Client, IncrementOptions, Quorum};
+use ringlab_client::Count;
+use ringlab_client::http::Client;
+use ringlab_client::kv::{self, IncrementOptions};
 
-use super::KeyOptions;
+use super::{KeyOptions, With};
 use crate::ClientCommand;
 use crate::output::Output;
 
@@ -30,11 +33,14 @@ pub(crate) struct Increment {
 
 impl ClientCommand for Increment {
     fn run(self, client: &Client, output: Output) -> Result<()> {
-        let mut options = IncrementOptions::default();
-        options.ttl = self.ttl;
-        options.quorum = Quorum::new(self.key_options.r, self.w);
+        let options = IncrementOptions::new()
+            .with(self.ttl.map(Duration::from_secs), IncrementOptions::ttl)
+            .with(self.key_options.r, IncrementOptions::r)
+            .with(self.w, IncrementOptions::w);
         let key = self.key_options.parse(&self.key)?;
-        let count = client.increment_with_expiry(key, self.by, &options)?;
+        let found = client.increment_with(key, self.by, options)?;
+        let mut count = Count::new(found.value);
+        count.expires_at_ms = found.expires_at.map(kv::unix_millis);
         output.print(&serde_json::to_value(count)?, &[count.value.to_string()])
     }
 }

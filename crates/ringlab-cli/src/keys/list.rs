@@ -5,10 +5,12 @@ use std::io::{self, IsTerminal, Write};
 
 use anyhow::{Result, ensure};
 use clap::Args;
-use ringlab_client::http::{Client, ListOptions, ListedKey, Quorum};
+use ringlab_client::http::Client;
+use ringlab_client::kv::{Entry, ListOptions};
+use ringlab_core::internal::text::encode_key;
 use serde_json::json;
 
-use super::{parse_key, quote, quote_values, to_json};
+use super::{With, parse_key, quote, quote_values, to_json};
 use crate::ClientCommand;
 use crate::output::Output;
 
@@ -47,20 +49,26 @@ impl ClientCommand for List {
     fn run(self, client: &Client, output: Output) -> Result<()> {
         let parse =
             |key: Option<OsString>| key.map(|key| parse_key(&key, self.encoded)).transpose();
-        let mut options = ListOptions::default();
-        options.prefix = parse(self.prefix)?.unwrap_or_default();
-        (options.start, options.end) = (parse(self.start)?, parse(self.end)?);
-        (options.reverse, options.limit) = (self.reverse, self.limit);
-        options.quorum = Quorum::new(self.r, None);
+        let options = ListOptions::new()
+            .with(parse(self.prefix)?, ListOptions::prefix)
+            .with(parse(self.start)?, ListOptions::start)
+            .with(parse(self.end)?, ListOptions::end)
+            .with(self.reverse.then_some(()), |options, ()| options.reverse())
+            .with(
+                self.limit.map(|limit| limit.try_into().unwrap_or(u32::MAX)),
+                ListOptions::limit,
+            )
+            .with(self.r, ListOptions::r);
         if self.values {
             return print_entries(client, options, output);
         }
-        for key in client.list_with(options) {
+        for key in client.list(options) {
             let key = key?;
             if self.null {
                 print_exact(&key)?;
             } else {
-                output.print(&json!({ "key": key.encoded() }), &[key.encoded().into()])?;
+                let key = encode_key(&key);
+                output.print(&json!({ "key": key }), &[key])?;
             }
         }
         Ok(())
@@ -69,23 +77,23 @@ impl ClientCommand for List {
 
 fn print_entries(client: &Client, options: ListOptions, output: Output) -> Result<()> {
     for entry in client.entries(options) {
-        let (key, read) = entry?;
-        let mut document = to_json(&read);
-        document["key"] = key.encoded().into();
-        let line = format!("{}\t{}", key.encoded(), quote_values(&read));
+        let Entry { key, versions, .. } = entry?;
+        let (key, mut document) = (encode_key(&key), to_json(&versions));
+        let line = format!("{key}\t{}", quote_values(&versions));
+        document["key"] = key.into();
         output.print(&document, &[line])?;
     }
     Ok(())
 }
 
 /// Writes a key's exact bytes to a file or pipe, and an escaped line to a terminal.
-fn print_exact(key: &ListedKey) -> Result<()> {
-    let (bytes, mut stdout) = (key.as_ref(), io::stdout().lock());
+fn print_exact(bytes: &[u8]) -> Result<()> {
+    let mut stdout = io::stdout().lock();
     // A reader would take this key for two others.
     ensure!(
         !bytes.contains(&0),
         "the key {} contains a NUL byte; list without --null, and pass the keys with --encoded",
-        key.encoded()
+        encode_key(bytes)
     );
     if stdout.is_terminal() {
         writeln!(stdout, "{}", quote(bytes))?;

@@ -35,7 +35,12 @@ impl ClientCommand for Watch {
             let transient = state.as_ref().err().filter(|error| error.is_transient());
             // With --json, stderr carries only the error that ends the command.
             if let Some(error) = transient.filter(|_| !is_failing && !output.json) {
-                writeln!(io::stderr(), "note: retrying: {}", escape(&error.message)).ok();
+                writeln!(
+                    io::stderr(),
+                    "note: retrying: {}",
+                    escape(&error.to_string())
+                )
+                .ok();
             }
             is_failing = transient.is_some();
             !is_failing

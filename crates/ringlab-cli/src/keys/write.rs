@@ -4,17 +4,19 @@ use std::ffi::OsString;
 use std::fs::File;
 use std::io::{self, IsTerminal, Read, Write};
 use std::path::PathBuf;
+use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::{ArgGroup, Args};
 use indicatif::ProgressBar;
-use ringlab_client::http::{Client, Condition, Quorum, WriteOptions, Written};
+use ringlab_client::http::{Client, Quorum};
+use ringlab_client::kv::{self, Condition, ListOptions, WriteOptions, Written};
 use ringlab_client::{ApiError, Operation};
 use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
 use serde_json::json;
 
 use super::batch::in_batches;
-use super::{KeyOptions, quote};
+use super::{KeyOptions, With, quote};
 use crate::ClientCommand;
 use crate::output::{Output, key_count};
 
@@ -36,15 +38,16 @@ struct Shared {
 
 impl Shared {
     fn options(&self) -> WriteOptions {
-        let mut options = WriteOptions::default();
-        options.quorum = Quorum::new(self.key_options.r, self.w);
-        options.context.clone_from(&self.context);
-        options.condition = self.if_match.as_deref().map(|etag| match etag {
+        let condition = self.if_match.as_deref().map(|etag| match etag {
             "*" => Condition::Exists,
             // A shell removes the quotes from an ETag that is pasted into it.
             _ => Condition::Matches(format!("\"{}\"", etag.trim_matches('"'))),
         });
-        options
+        WriteOptions::new()
+            .with(condition, WriteOptions::condition)
+            .with(self.context.clone(), WriteOptions::context)
+            .with(self.key_options.r, WriteOptions::r)
+            .with(self.w, WriteOptions::w)
     }
 
     /// Runs a write of `key`, and prints its result.
@@ -53,7 +56,7 @@ impl Shared {
         client: &Client,
         output: Output,
         key: &[u8],
-        write: impl FnOnce() -> Result<Written, ApiError>,
+        write: impl FnOnce() -> kv::Result<Written>,
     ) -> Result<()> {
         // With --json, stderr carries only errors.
         if !output.json
@@ -97,17 +100,23 @@ pub(crate) struct Put {
 impl ClientCommand for Put {
     fn run(self, client: &Client, output: Output) -> Result<()> {
         let key = self.shared.key_options.parse(&self.key)?;
-        let mut options = self.shared.options();
-        options.ttl = self.ttl;
-        if self.if_absent {
-            options.condition = Some(Condition::Absent);
-        }
         let argument = self.value.filter(|value| value != "-");
         let is_text = argument
             .as_ref()
             .is_some_and(|value| value.to_str().is_some());
         let default_type = is_text.then(|| "text/plain; charset=utf-8".to_owned());
-        options.content_type = self.content_type.or(default_type);
+        let options = self
+            .shared
+            .options()
+            .with(self.ttl.map(Duration::from_secs), WriteOptions::ttl)
+            .with(
+                self.if_absent.then_some(Condition::Absent),
+                WriteOptions::condition,
+            )
+            .with(
+                self.content_type.or(default_type),
+                WriteOptions::content_type,
+            );
         let value = match (argument, self.file.filter(|path| path != "-")) {
             (Some(value), _) => value.into_encoded_bytes(),
             (None, Some(path)) => File::open(&path)
@@ -120,7 +129,7 @@ impl ClientCommand for Put {
             }
             (None, None) => read_value(io::stdin()).context("cannot read stdin")?,
         };
-        let put = || client.put(&key, value, &options);
+        let put = || client.put_with(&key, value, options);
         self.shared.run(client, output, &key, put)
     }
 }
@@ -145,7 +154,7 @@ impl ClientCommand for Delete {
         let (key_options, options) = (&self.shared.key_options, self.shared.options());
         if let Some(key) = &self.key {
             let key = key_options.parse(key)?;
-            let delete = || client.delete(&key, &options);
+            let delete = || client.delete_with(&key, options);
             return self.shared.run(client, output, &key, delete);
         }
         let prefix = key_options.parse(&self.prefix.unwrap_or_default())?;
@@ -155,7 +164,8 @@ impl ClientCommand for Delete {
             "an empty prefix matches every key; to delete them all, pass --all instead"
         );
         let bar = output.progress();
-        let result = delete_by_prefix(client, &prefix, options.quorum, &bar);
+        let quorum = Quorum::new(key_options.r, self.shared.w);
+        let result = delete_by_prefix(client, &prefix, quorum, &bar);
         let keys = bar.position();
         bar.finish_and_clear();
         result.with_context(|| format!("stopped with {} confirmed as deleted", key_count(keys)))?;
@@ -171,7 +181,11 @@ fn delete_by_prefix(
     quorum: Quorum,
     bar: &ProgressBar,
 ) -> Result<()> {
-    let keys = client.list(prefix, quorum);
+    let keys = client.list(
+        ListOptions::new()
+            .prefix(prefix)
+            .with(quorum.r, ListOptions::r),
+    );
     in_batches(keys.map(|key| Ok(Operation::delete(key?))), |batch| {
         let results = client.batch(&batch, quorum)?;
         let outcomes = batch.operations.iter().zip(results);

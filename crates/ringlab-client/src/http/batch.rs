@@ -1,53 +1,11 @@
-//! Builds and sends batches.
-
-use std::collections::BTreeMap;
+//! Sends a batch as its JSON document has it.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
+use ringlab_core::kv::{Code, Outcome};
 
-use super::{
-    Client, Method, Quorum, StatusCode, WriteOptions, decode_key, encode_key, failure, read_json,
-};
+use super::{Client, Method, Quorum, StatusCode, decode_key, unreadable};
+use crate::exchange::{self, encode_key};
 use crate::{ApiError, Batch, BatchResults, Operation, OperationKind, OperationResult};
-
-impl Operation {
-    /// Reads a key.
-    pub fn get(key: impl AsRef<[u8]>) -> Self {
-        Self {
-            key: encode_key(key.as_ref()),
-            ..Self::default()
-        }
-    }
-
-    /// Stores a value.
-    pub fn put(key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Self {
-        Self {
-            op: OperationKind::Put,
-            value: Some(BASE64_STANDARD.encode(value)),
-            ..Self::get(key)
-        }
-    }
-
-    /// Deletes a key.
-    pub fn delete(key: impl AsRef<[u8]>) -> Self {
-        Self {
-            op: OperationKind::Delete,
-            ..Self::get(key)
-        }
-    }
-
-    /// Applies the options of a write, except its quorum, which belongs to the whole batch.
-    #[must_use]
-    pub fn with(self, options: &WriteOptions) -> Self {
-        Self {
-            content_type: self.value.as_ref().and(options.content_type.clone()),
-            ttl: options.ttl,
-            context: options.context.clone(),
-            if_match: options.if_match(),
-            if_none_match: options.if_none_match(),
-            ..self
-        }
-    }
-}
 
 impl Client {
     /// Runs a batch, and returns a result for each operation, in order. What the server defers because
@@ -106,78 +64,64 @@ impl Client {
             key: encode_key(&key),
             ..put.clone()
         };
-        match self.post_write(&put, &body, quorum) {
-            Ok(written) => Ok(written.map(|written| OperationResult {
+        let Some(exchange) = exchange::write(&put, body.into(), quorum) else {
+            return Ok(None);
+        };
+        match self.exchange(&exchange).and_then(Outcome::into_written) {
+            Ok(written) => Ok(Some(OperationResult {
                 status: StatusCode::NO_CONTENT.as_u16(),
                 context: written.context,
                 etag: written.etag,
                 ..OperationResult::default()
             })),
-            Err(error) if error.code == ApiError::PRECONDITION_FAILED => {
-                Ok(Some(failed(StatusCode::PRECONDITION_FAILED, error)))
+            Err(error) if error.code() == Code::PreconditionFailed => {
+                Ok(Some(failed(StatusCode::PRECONDITION_FAILED, error.into())))
             }
-            Err(error) if error.may_be_stored => Err(error),
+            Err(error) if error.may_be_stored() => Err(error.into()),
             // The put had no effect, so a batch can try it, and gives the failure its status.
             Err(_) => Ok(None),
         }
     }
 
     /// Sends a batch in one request.
-    pub(super) fn post_batch(
-        &self,
-        batch: &Batch,
-        quorum: Quorum,
-    ) -> Result<Vec<OperationResult>, ApiError> {
-        let operations = &batch.operations;
-        let writes = operations.iter().any(|one| one.op != OperationKind::Get);
-        let mut request = self.request(Method::POST, "/v1/batch").quorum(quorum);
-        if !writes {
-            request = request.read_only();
+    fn post_batch(&self, batch: &Batch, quorum: Quorum) -> Result<Vec<OperationResult>, ApiError> {
+        let writes = batch
+            .operations
+            .iter()
+            .any(|one| one.op != OperationKind::Get);
+        let mut request = self
+            .request(Method::POST, "/v1/batch")
+            .query("r", quorum.r)
+            .query("w", quorum.w);
+        request.is_write = writes;
+        let BatchResults { results } = request.json(batch).fetch()?;
+        if results.len() != batch.operations.len() {
+            return Err(ApiError {
+                may_be_stored: writes,
+                ..unreadable("it does not have one result per operation")
+            });
         }
-        let response = request.json(batch).send().map_err(|error| ApiError {
-            may_be_stored: writes && error.may_be_stored,
-            ..error
-        })?;
-        let results = read_json(response).and_then(|BatchResults { results }| {
-            if results.len() == operations.len() {
-                return Ok(results);
-            }
-            let problem = "the response does not have one result per operation";
-            Err(failure(
-                problem,
-                "check that the URL is that of a Ringlab server",
-            ))
-        });
-        results.map_err(|error| ApiError {
-            may_be_stored: writes,
-            ..error
-        })
+        Ok(results)
     }
 }
 
 /// Returns the indexes of the gets that did not fit in a response, and of the later operations on
-/// their keys. A key is left out if one of those may have run, so that no write is repeated.
+/// their keys.
 fn deferred(operations: &[Operation], results: &[OperationResult]) -> Vec<usize> {
-    let mut by_key = BTreeMap::<_, Vec<usize>>::new();
-    for (index, (operation, result)) in operations.iter().zip(results).enumerate() {
-        let indexes = by_key
-            .entry(decode_key(operation.key.as_bytes()).ok())
-            .or_default();
-        let is_deferred_get = operation.op == OperationKind::Get
-            && result.status == StatusCode::PAYLOAD_TOO_LARGE.as_u16();
-        if result
-            .error
-            .as_ref()
-            .is_none_or(|error| error.may_be_stored)
-        {
-            indexes.clear();
-        } else if is_deferred_get || !indexes.is_empty() {
-            indexes.push(index);
-        }
-    }
-    let mut indexes: Vec<usize> = by_key.into_values().flatten().collect();
-    indexes.sort_unstable();
-    indexes
+    exchange::repeatable(
+        &Vec::from_iter(0..operations.len()),
+        |index| decode_key(operations[index].key.as_bytes()).ok(),
+        |index| {
+            results[index]
+                .error
+                .as_ref()
+                .is_some_and(|error| !error.may_be_stored)
+        },
+        |index| {
+            operations[index].op == OperationKind::Get
+                && results[index].status == StatusCode::PAYLOAD_TOO_LARGE
+        },
+    )
 }
 
 fn failed(status: StatusCode, error: ApiError) -> OperationResult {

@@ -25,4 +25,5 @@ mod timeouts;
 mod operations;
 mod dashboard;
 mod database;
+mod rust_client;
 mod real_services;

@@ -3,8 +3,9 @@
 use std::fmt;
 
 use gloo::net::http::{Method, RequestBuilder, Response};
-use ringlab_client::ApiError;
-use serde::Deserialize;
+use js_sys::Uint8Array;
+use ringlab_client::internal::{self as exchange, Exchange};
+use ringlab_client::kv::{self, Code};
 use serde::de::DeserializeOwned;
 use web_sys::AbortSignal;
 use yew::AttrValue;
@@ -13,6 +14,8 @@ use crate::route::server_url;
 
 /// Longer than any of the server's own deadlines.
 const TIMEOUT_MS: u32 = 90_000;
+/// What errors call the server.
+const SERVER: &str = "the server";
 
 /// A client. Its token stays in memory, and out of links and storage.
 #[derive(Clone, Default, PartialEq)]
@@ -21,17 +24,8 @@ pub(super) struct Api {
     timeout_ms: Option<u32>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
-pub(super) struct Error {
-    pub code: String,
-    message: String,
-    may_be_stored: bool,
-}
-
-#[derive(Deserialize)]
-struct ErrorBody {
-    error: Error,
-}
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Error(kv::Error);
 
 impl Api {
     pub(super) fn with_token(token: &str) -> Self {
@@ -65,76 +59,103 @@ impl Api {
         path: &str,
         body: Option<&str>,
     ) -> Result<Response, Error> {
-        let may_be_stored = method != Method::GET;
-        let timeout = AbortSignal::timeout_with_u32(self.timeout_ms.unwrap_or(TIMEOUT_MS));
-        let mut request =
-            RequestBuilder::new(&format!("{}v1/{path}", server_url().unwrap_or_default()))
-                .method(method)
-                .abort_signal(Some(&timeout));
-        if self.has_token() {
-            request = request.header("Authorization", &format!("Bearer {}", self.token));
-        }
+        let is_write = method != Method::GET;
+        let uncertain = |error| Error(unanswered(error).with_may_be_stored(is_write));
+        let request = self.request(method, &format!("v1/{path}"));
         let request = match body {
             Some(body) => request
                 .header("Content-Type", "text/plain; charset=utf-8")
                 .body(body),
             None => request.build(),
         };
-        let uncertain = |error| Error {
-            may_be_stored,
-            ..Error::from(error)
-        };
         let response = request?.send().await.map_err(uncertain)?;
-        if response.status() >= 400 {
-            return Err(response.json::<ErrorBody>().await.map_err(uncertain)?.error);
+        if response.status() < 400 {
+            return Ok(response);
         }
-        Ok(response)
+        let error = exchange::server_error(&response.binary().await.map_err(uncertain)?);
+        let error = error.map_or_else(
+            || exchange::unexpected(SERVER, response.status()),
+            Into::into,
+        );
+        let may_be_stored = is_write && error.may_be_stored();
+        Err(Error(error.with_may_be_stored(may_be_stored)))
     }
+
+    /// Makes a request for keys.
+    pub(super) async fn exchange<T>(&self, exchange: Exchange<T>) -> Result<T, Error> {
+        let response = self.fetch(&exchange.request).await;
+        let response = response.map_err(|error| unanswered(error).with_may_be_stored(true));
+        exchange.finish(SERVER, response).map_err(Error)
+    }
+
+    async fn fetch(
+        &self,
+        request: &exchange::Request,
+    ) -> Result<exchange::Response, gloo::net::Error> {
+        let method = if request.body.is_some() {
+            Method::POST
+        } else {
+            Method::GET
+        };
+        let mut builder = self.request(method, request.path.trim_start_matches('/'));
+        for (name, value) in &request.headers {
+            builder = builder.header(name, value);
+        }
+        let response = match &request.body {
+            Some(body) => builder.body(Uint8Array::from(&body[..]))?.send().await?,
+            None => builder.send().await?,
+        };
+        let (headers, body) = (response.headers(), response.binary().await?);
+        Ok(exchange::Response::new(
+            response.status(),
+            |name| headers.get(name),
+            body.into(),
+        ))
+    }
+
+    fn request(&self, method: Method, path: &str) -> RequestBuilder {
+        let timeout = AbortSignal::timeout_with_u32(self.timeout_ms.unwrap_or(TIMEOUT_MS));
+        let request = RequestBuilder::new(&format!("{}{path}", server_url().unwrap_or_default()))
+            .method(method)
+            .abort_signal(Some(&timeout));
+        match self.has_token() {
+            true => request.header("Authorization", &format!("Bearer {}", self.token)),
+            false => request,
+        }
+    }
+}
+
+fn unanswered(error: gloo::net::Error) -> kv::Error {
+    let message = format!("no usable answer from the server ({error}); check that it is running");
+    kv::Error::new(Code::Network, message)
 }
 
 impl Error {
     pub(super) fn new(message: impl ToString) -> Self {
-        Self {
-            message: message.to_string(),
-            ..Self::default()
-        }
+        Self(kv::Error::new(Code::BadRequest, message.to_string()))
     }
 
-    /// Withdraws the warning that the request may take effect, unless it was a write.
-    pub(super) fn uncertain_only_if(mut self, is_write: bool) -> Self {
-        self.may_be_stored &= is_write;
-        self
+    pub(super) fn code(&self) -> Code {
+        self.0.code()
     }
 
     pub(super) fn needs_token(&self) -> bool {
-        matches!(self.code.as_str(), "unauthorized" | "forbidden")
-    }
-}
-
-impl From<ApiError> for Error {
-    fn from(error: ApiError) -> Self {
-        Self {
-            code: error.code,
-            message: error.message,
-            may_be_stored: error.may_be_stored,
-        }
+        matches!(self.code(), Code::Unauthorized | Code::Forbidden)
     }
 }
 
 impl From<gloo::net::Error> for Error {
     fn from(error: gloo::net::Error) -> Self {
-        Self::new(format!(
-            "no usable answer from the server ({error}); check that it is running"
-        ))
+        Self(unanswered(error))
     }
 }
 
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.code.as_str() {
-            "unauthorized" => f.write_str("the token is missing or wrong"),
-            _ if self.may_be_stored => write!(f, "{}. It may still take effect", self.message),
-            _ => f.write_str(&self.message),
+        match self.code() {
+            Code::Unauthorized => f.write_str("the token is missing or wrong"),
+            _ if self.0.may_be_stored() => write!(f, "{}. It may still take effect", self.0),
+            _ => self.0.fmt(f),
         }
     }
 }

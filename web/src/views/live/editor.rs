@@ -65,7 +65,7 @@ pub(super) fn Editor(props: &Props) -> Html {
             });
         })
     };
-    let values = &props.entry.values;
+    let values = &props.entry.values();
     let formats = [
         (Format::Text, "Text"),
         (Format::Json, "JSON"),

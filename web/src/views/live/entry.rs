@@ -1,12 +1,11 @@
 //! Reads a key of the real store, and writes it without overwriting a change made meanwhile.
 //!
-//! Batches carry these operations, because they keep deadlines and can name every key.
+//! Batches carry these operations, because they can name every key, and a browser changes nothing in them.
 
-use base64::prelude::{BASE64_STANDARD, Engine};
-use gloo::net::http::Method;
-use ringlab_client::{
-    ApiError, Batch, BatchResults, Operation, OperationKind, OperationResult, Sibling,
-};
+use std::time::{Duration, UNIX_EPOCH};
+
+use ringlab_client::internal::in_batch;
+use ringlab_client::kv::{self, Bytes, Code, Operation, Versions, WriteOptions};
 
 use super::api::{Api, Error};
 
@@ -18,14 +17,11 @@ const UNTYPED: &str = "application/octet-stream";
 /// A key as it was read.
 #[derive(Clone, PartialEq)]
 pub(super) struct Entry {
-    /// Percent-encoded.
-    pub key: String,
-    /// None if the key is absent, and several if it has siblings.
-    pub values: Vec<Value>,
-    context: Option<String>,
-    etag: Option<String>,
+    pub key: Bytes,
+    pub versions: Versions,
 }
 
+/// A value in the editor.
 #[derive(Clone, PartialEq)]
 pub(super) struct Value {
     pub bytes: Vec<u8>,
@@ -43,43 +39,38 @@ pub(super) enum Lifetime {
 }
 
 impl Entry {
-    pub(super) async fn read(api: &Api, key: String) -> Result<Self, Error> {
-        let get = Operation {
-            key: key.clone(),
-            ..Operation::default()
-        };
-        let result = execute(api, get).await?;
-        let values = result.siblings.into_iter().map(Value::decode);
-        Ok(Self {
-            key,
-            values: values.collect::<Result<_, _>>()?,
-            context: result.context,
-            etag: result.etag,
-        })
+    pub(super) async fn read(api: &Api, key: Bytes) -> Result<Self, Error> {
+        let outcome = api.exchange(in_batch(&Operation::get(&key))).await?;
+        let versions = outcome.into_versions().map_err(Error::new)?;
+        Ok(Self { key, versions })
+    }
+
+    /// Returns none if the key is absent, and several if it has siblings.
+    pub(super) fn values(&self) -> Vec<Value> {
+        self.versions.values.iter().map(Value::from).collect()
     }
 
     /// Replaces the values that were read with `value`, or deletes them.
     pub(super) async fn write(&self, api: &Api, value: Option<Value>) -> Result<(), Error> {
-        let write = Operation {
-            key: self.key.clone(),
-            ..value.map_or_else(delete, Value::into_put)
+        let write = async |options| {
+            let operation = match &value {
+                Some(value) => {
+                    Operation::put_with(&self.key, &value.bytes, value.metadata(options))
+                }
+                None => Operation::delete_with(&self.key, options),
+            };
+            api.exchange(in_batch(&operation)).await.map(drop)
         };
-        let conditional = Operation {
-            if_match: self.etag.clone(),
-            if_none_match: self.etag.is_none().then(|| "*".to_owned()),
-            ..write.clone()
-        };
-        match execute(api, conditional).await {
-            Err(error) if error.code == ApiError::PRECONDITION_FAILED => Err(Error::new(CHANGED)),
+        match write(WriteOptions::new().condition(self.versions.unchanged())).await {
+            Err(error) if error.code() == Code::PreconditionFailed => Err(Error::new(CHANGED)),
             // Without conditions, the context makes a write that races this check a sibling.
-            Err(error) if error.code == "unsupported" => {
-                if Self::read(api, self.key.clone()).await?.etag != self.etag {
+            Err(error) if error.code() == Code::Unsupported => {
+                if Self::read(api, self.key.clone()).await?.versions.etag != self.versions.etag {
                     return Err(Error::new(CHANGED));
                 }
-                let context = self.context.clone();
-                execute(api, Operation { context, ..write }).await.map(drop)
+                write(WriteOptions::new().context(&self.versions.context)).await
             }
-            result => result.map(drop),
+            result => result,
         }
     }
 }
@@ -91,51 +82,28 @@ impl Value {
         (!text.contains(['\r', '\0'])).then_some(text)
     }
 
-    fn decode(sibling: Sibling) -> Result<Self, Error> {
-        Ok(Self {
-            bytes: BASE64_STANDARD.decode(sibling.value).map_err(Error::new)?,
-            content_type: sibling.content_type,
-            lifetime: sibling
-                .expires_at_ms
-                .map_or(Lifetime::Unlimited, Lifetime::Until),
-        })
-    }
-
-    fn into_put(self) -> Operation {
-        let mut put = Operation {
-            op: OperationKind::Put,
-            value: Some(BASE64_STANDARD.encode(self.bytes)),
-            content_type: Some(self.content_type).filter(|given| given != UNTYPED),
-            ..Operation::default()
-        };
-        match self.lifetime {
-            Lifetime::Unlimited => {}
-            Lifetime::Until(deadline) => put.expires_at_ms = Some(deadline),
-            Lifetime::Seconds(seconds) => put.ttl = Some(seconds),
+    /// Adds the content type and the lifetime to the `options` of a put.
+    fn metadata(&self, mut options: WriteOptions) -> WriteOptions {
+        if self.content_type != UNTYPED {
+            options = options.content_type(&self.content_type);
         }
-        put
+        match self.lifetime {
+            Lifetime::Unlimited => options,
+            Lifetime::Until(millis) => {
+                options.expires_at(UNIX_EPOCH + Duration::from_millis(millis))
+            }
+            Lifetime::Seconds(seconds) => options.ttl(Duration::from_secs(seconds)),
+        }
     }
 }
 
-fn delete() -> Operation {
-    Operation {
-        op: OperationKind::Delete,
-        ..Operation::default()
+impl From<&kv::Value> for Value {
+    fn from(value: &kv::Value) -> Self {
+        let deadline = value.expires_at.map(kv::unix_millis);
+        Self {
+            bytes: value.bytes.to_vec(),
+            content_type: value.content_type.clone(),
+            lifetime: deadline.map_or(Lifetime::Unlimited, Lifetime::Until),
+        }
     }
-}
-
-async fn execute(api: &Api, operation: Operation) -> Result<OperationResult, Error> {
-    let is_write = operation.op != OperationKind::Get;
-    let operations = vec![operation];
-    let body = serde_json::to_string(&Batch { operations }).map_err(Error::new)?;
-    let sent = api.send(Method::POST, "batch", Some(&body)).await;
-    let response = sent.map_err(|error| error.uncertain_only_if(is_write))?;
-    let BatchResults { mut results } = response.json().await?;
-    let mut result = results
-        .pop()
-        .ok_or_else(|| Error::new("the server's answer is empty"))?;
-    result
-        .error
-        .take()
-        .map_or(Ok(result), |error| Err(error.into()))
 }

@@ -2,8 +2,9 @@
 
 use std::rc::Rc;
 
-use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
-use ringlab_client::{KeyPage, Placement};
+use ringlab_client::Placement;
+use ringlab_client::internal::{Shape, page};
+use ringlab_client::kv::{Bytes, ListOptions};
 use ringlab_core::ring::Ring;
 use ringlab_core::ring::hash::token;
 use yew::prelude::*;
@@ -33,8 +34,7 @@ pub(super) struct Props {
 }
 
 struct Found {
-    /// Percent-encoded.
-    keys: Vec<String>,
+    keys: Vec<Bytes>,
     is_complete: bool,
 }
 
@@ -54,7 +54,7 @@ pub(super) fn Keys(Props { api, cluster }: &Props) -> Html {
     };
     let typed = {
         let field = field.clone();
-        move || utf8_percent_encode(&value_of(&field), NON_ALPHANUMERIC).to_string()
+        move || Bytes::from(value_of(&field))
     };
     let onsubmit = submit({
         let (api, search) = (api.clone(), search.clone());
@@ -99,14 +99,14 @@ pub(super) fn Keys(Props { api, cluster }: &Props) -> Html {
     }
 }
 
-fn results(found: &Found, on_open: &Callback<(String, &'static str)>) -> Html {
+fn results(found: &Found, on_open: &Callback<(Bytes, &'static str)>) -> Html {
     let keys = plural(found.keys.len() as u64, "key", "keys");
     let summary = if found.is_complete {
         format!("Found {keys}.")
     } else {
         format!("Stopped after finding {keys}. To list them all, use the ringlab command.")
     };
-    let button = |(key, text): (String, String)| {
+    let button = |(key, text): (Bytes, String)| {
         html! { <button class="link" onclick={on_open.reform(move |_| (key.clone(), ""))}>{ text }</button> }
     };
     let rows = found.keys.iter().cloned().zip(labels(&found.keys));
@@ -118,11 +118,10 @@ fn results(found: &Found, on_open: &Callback<(String, &'static str)>) -> Html {
     }
 }
 
-/// Decodes a key for display. One that would look like another key is quoted and escaped.
-fn label(key: &str) -> String {
-    let bytes: Vec<u8> = percent_decode_str(key).collect();
-    let Ok(text) = str::from_utf8(&bytes) else {
-        return format!("\"{}\"", bytes.escape_ascii());
+/// Formats a key for display. One that would look like another key is quoted and escaped.
+fn label(key: &[u8]) -> String {
+    let Ok(text) = str::from_utf8(key) else {
+        return format!("\"{}\"", key.escape_ascii());
     };
     let is_invisible = |it: char| {
         it.is_control()
@@ -138,7 +137,7 @@ fn label(key: &str) -> String {
 }
 
 /// Returns the keys' labels. A very long one is shortened to what tells it from the others.
-fn labels(keys: &[String]) -> Vec<String> {
+fn labels(keys: &[Bytes]) -> Vec<String> {
     let whole = Vec::from_iter(keys.iter().map(|key| label(key)));
     let short = distinct(&Vec::from_iter(whole.iter().map(String::as_bytes)), &|_| {
         true
@@ -157,10 +156,16 @@ fn labels(keys: &[String]) -> Vec<String> {
 /// as a new key.
 async fn open_or_find(
     api: Api,
-    text: String,
-    on_open: Callback<String>,
+    text: Bytes,
+    on_open: Callback<Bytes>,
 ) -> Result<Option<Found>, Error> {
-    if !text.is_empty() && !Entry::read(&api, text.clone()).await?.values.is_empty() {
+    if !text.is_empty()
+        && !Entry::read(&api, text.clone())
+            .await?
+            .versions
+            .values
+            .is_empty()
+    {
         on_open.emit(text);
         return Ok(None);
     }
@@ -171,21 +176,24 @@ async fn open_or_find(
     Ok(Some(found))
 }
 
-async fn find(api: Api, prefix: String) -> Result<Found, Error> {
-    let query = format!("keys?prefix={prefix}&limit={}", RESULTS_MAX + 1);
-    let mut page: KeyPage = api.get(&query).await?;
-    let mut keys = std::mem::take(&mut page.keys);
-    for _ in 1..PAGES_MAX {
-        let Some(cursor) = page.cursor.as_ref().filter(|_| keys.len() <= RESULTS_MAX) else {
-            break;
-        };
-        page = api.get(&format!("{query}&cursor={cursor}")).await?;
-        keys.append(&mut page.keys);
+async fn find(api: Api, prefix: Bytes) -> Result<Found, Error> {
+    let mut options = ListOptions::new()
+        .prefix(prefix)
+        .limit(RESULTS_MAX as u32 + 1);
+    let (mut keys, mut has_more) = (Vec::new(), true);
+    for _ in 0..PAGES_MAX {
+        let found = api.exchange(page(&options, Shape::default())).await?;
+        keys.extend(found.entries.into_iter().map(|entry| entry.key));
+        has_more = found.cursor.is_some();
+        match found.cursor {
+            Some(cursor) if keys.len() <= RESULTS_MAX => options = options.cursor(cursor),
+            _ => break,
+        }
     }
     // Valkey's scan can return a key twice.
     keys.sort();
     keys.dedup();
-    let is_complete = page.cursor.is_none() && keys.len() <= RESULTS_MAX;
+    let is_complete = !has_more && keys.len() <= RESULTS_MAX;
     keys.truncate(RESULTS_MAX);
     Ok(Found { keys, is_complete })
 }
@@ -193,7 +201,7 @@ async fn find(api: Api, prefix: String) -> Result<Found, Error> {
 async fn open(
     api: Api,
     cluster: Option<Rc<Cluster>>,
-    key: String,
+    key: Bytes,
     news: &'static str,
 ) -> Result<Opened, Error> {
     if key.is_empty() {
@@ -213,15 +221,14 @@ async fn open(
 }
 
 /// Names the nodes that serve a key, primary first, if the cluster has a ring.
-async fn replicas(api: &Api, cluster: Option<&Cluster>, key: &str) -> Option<Vec<String>> {
+async fn replicas(api: &Api, cluster: Option<&Cluster>, key: &[u8]) -> Option<Vec<String>> {
     let cluster = cluster?;
     let Placement::Ring(overview) = &cluster.placement else {
         return None;
     };
     let ring = Ring::with_nodes(overview.virtual_nodes, cluster.node_specs().ok()?).ok()?;
     let replication = fetch_settings(api, cluster).await.ok()?.replication;
-    let key: Vec<u8> = percent_decode_str(key).collect();
-    let replicas = ring.preference_list(token(&key), replication);
+    let replicas = ring.preference_list(token(key), replication);
     let name = |&id| Some(ring.node(id)?.name.to_string());
     replicas.iter().map(name).collect()
 }
@@ -238,7 +245,9 @@ mod tests {
         let long = "x".repeat(300);
         let mut keys = vec![format!("{session}:cart"), format!("{session}:prefs")];
         keys.extend(["1", "2"].map(|middle| format!("{long}{middle}{long}")));
-        keys.extend(["a%20b", "a%20%20b", "a%20b%20", "a%0Ab", "%FF", "%25FF"].map(String::from));
+        keys.extend(["a b", "a  b", "a b ", "a\nb", "\\xff"].map(String::from));
+        let mut keys = Vec::from_iter(keys.into_iter().map(Bytes::from));
+        keys.push(Bytes::from_static(b"\xff"));
         let labels = labels(&keys);
         assert_eq!(labels[..2], keys[..2]);
         assert!(labels[2].chars().count() < 30, "{}", labels[2]);

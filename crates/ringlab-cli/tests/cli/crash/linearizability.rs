@@ -127,7 +127,7 @@ fn with_users(url: &str, history: &History, mut rng: Rng, action: impl FnOnce())
             scope.spawn(move || {
                 while !stop.load(SeqCst) {
                     match user.update(&mut rng) {
-                        Err(error) if error.code == "connection_failed" => return,
+                        Err(error) if error.code() == ringlab_client::kv::Code::Network => return,
                         Err(error) => println!("{error:?}"),
                         Ok(()) => {}
                     }

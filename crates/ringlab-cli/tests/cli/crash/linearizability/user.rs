@@ -3,8 +3,8 @@
 use std::sync::atomic::Ordering::SeqCst;
 
 use fastrand::Rng;
-use ringlab_client::ApiError;
-use ringlab_client::http::{Client, Condition, Options, Quorum, Versions, WriteOptions};
+use ringlab_client::http::{Client, Options};
+use ringlab_client::kv::{Code, Condition, Result, Versions, WriteOptions};
 
 use super::history::{Action, Expected, History, Outcome, Record, Values};
 
@@ -36,7 +36,7 @@ impl<'a> User<'a> {
     }
 
     /// Reads the current key, and then writes it, usually on condition that it has not changed.
-    pub(crate) fn update(&self, rng: &mut Rng) -> Result<(), ApiError> {
+    pub(crate) fn update(&self, rng: &mut Rng) -> Result<()> {
         let visit = self.history.updates.fetch_add(1, SeqCst) / UPDATES_PER_VISIT;
         let generation = visit / (KEYS_IN_USE * VISITS_PER_KEY);
         let key = format!("key-{generation}-{}", visit % KEYS_IN_USE);
@@ -47,16 +47,16 @@ impl<'a> User<'a> {
         }
     }
 
-    pub(crate) fn read(&self, key: &str) -> Result<Expected, ApiError> {
+    pub(crate) fn read(&self, key: &str) -> Result<Expected> {
         let called = self.history.tick();
-        let Versions { values, etag, .. } = self.client.get(key, Quorum::default())?;
+        let Versions { values, etag, .. } = self.client.read(key)?;
         let parse = |bytes| str::from_utf8(bytes).unwrap().parse().unwrap();
         let values: Values = values.iter().map(|value| parse(&value.bytes)).collect();
         self.record(key, called, Action::Read, Outcome::Values(values.clone()));
         Ok(Expected { values, etag })
     }
 
-    pub(crate) fn overwrite(&self, key: &str, deletes: bool) -> Result<(), ApiError> {
+    pub(crate) fn overwrite(&self, key: &str, deletes: bool) -> Result<()> {
         self.write(key, deletes, None, None)
     }
 
@@ -67,7 +67,7 @@ impl<'a> User<'a> {
         read: &Expected,
         deletes: bool,
         is_conditional: bool,
-    ) -> Result<(), ApiError> {
+    ) -> Result<()> {
         let etag = read.etag.clone();
         let condition = is_conditional.then(|| etag.map_or(Condition::Absent, Condition::Matches));
         self.write(key, deletes, Some(read.clone()), condition)
@@ -79,19 +79,20 @@ impl<'a> User<'a> {
         deletes: bool,
         expected: Option<Expected>,
         condition: Option<Condition>,
-    ) -> Result<(), ApiError> {
-        let mut options = WriteOptions::default();
-        options.condition = condition;
+    ) -> Result<()> {
+        let options = condition
+            .into_iter()
+            .fold(WriteOptions::new(), WriteOptions::condition);
         let called = self.history.tick();
         let value = (!deletes).then_some(called);
         let result = match value {
-            Some(value) => self.client.put(key, value.to_string(), &options),
-            None => self.client.delete(key, &options),
+            Some(value) => self.client.put_with(key, value.to_string(), options),
+            None => self.client.delete_with(key, options),
         };
         let (outcome, result) = match result {
             Ok(_) => (Outcome::Stored, Ok(())),
-            Err(error) if error.may_be_stored => (Outcome::Unknown, Err(error)),
-            Err(error) if error.code == ApiError::PRECONDITION_FAILED => {
+            Err(error) if error.may_be_stored() => (Outcome::Unknown, Err(error)),
+            Err(error) if error.code() == Code::PreconditionFailed => {
                 (Outcome::ConditionFailed, Ok(()))
             }
             // The history omits a refused write, so the check fails if its value is ever read.
