@@ -6,6 +6,7 @@ mod comparison;
 mod processes;
 mod gateway;
 mod bulk;
+mod clients;
 mod baseline;
 mod light;
 mod scale;
@@ -65,6 +66,9 @@ async fn run(options: &Options, report: &mut Report) -> Result<()> {
     }
     if options.selects("batch") {
         bulk::batches(options, report).await?;
+    }
+    if options.selects("client") {
+        clients::run(options, report).await?;
     }
     if let Some(binary) = options
         .baseline

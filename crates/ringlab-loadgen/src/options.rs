@@ -16,6 +16,7 @@ Sections (default: all but growth):
   processes Three processes against three etcd members, at a tenth of --keys
   failure   Five processes before and after one is killed or frozen, at 1% of --keys
   batch     Batches of 100 puts against single puts and those of --baseline, at a tenth of --keys
+  client    The Rust client's CPU time against the JavaScript client's, and its connections for watches
   baseline  Puts and gets against those of --baseline, at --keys; on a gateway, at 1% of --keys
   import    `ringlab import` against that of --baseline, at a tenth of --keys
   light     Gets beside five small puts a second, with syncs of 20 ms; also those of --baseline
@@ -33,16 +34,17 @@ Options:
   --dir DIR       Where data and server.json go; must be on a real disk [default: target/bench]
 
 etcd and valkey-server come from PATH, or else from conda-forge through micromamba.
-strace and nutcracker (twemproxy) must be on PATH.
+node, strace and nutcracker (twemproxy) must be on PATH.
 ";
 
-const SECTIONS: [&str; 12] = [
+const SECTIONS: [&str; 13] = [
     "etcd",
     "valkey",
     "gateway",
     "processes",
     "failure",
     "batch",
+    "client",
     "baseline",
     "import",
     "light",
