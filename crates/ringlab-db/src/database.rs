@@ -89,7 +89,7 @@ impl Database {
     }
 
     /// Keeps the keys in Valkey or Redis, single or clustered, at a URL such as
-    /// `redis://127.0.0.1:6379`. A write returns once its primary and every replica have it;
+    /// `redis://127.0.0.1:6379`. A write returns once its primary and every replica in sync have it;
     /// [`valkey::Options`](crate::valkey::Options) can change that.
     ///
     /// # Errors
