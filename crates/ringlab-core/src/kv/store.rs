@@ -137,7 +137,8 @@ pub trait Store: Clone + MaybeSend + MaybeSync + 'static {
         options: ReadOptions,
     ) -> impl Future<Output = Result<Versions>> + MaybeSend {
         async move {
-            let key = checked_key(key)?;
+            check_sizes(self, key.as_ref(), &[]).await?;
+            let key = copy(key);
             let get = Operation::Get { key, options };
             self.execute(get).await?.into_versions()
         }
@@ -160,8 +161,7 @@ pub trait Store: Clone + MaybeSend + MaybeSync + 'static {
         options: WriteOptions,
     ) -> impl Future<Output = Result<Written>> + MaybeSend {
         async move {
-            limits::check_key(key.as_ref())?;
-            limits::check_value(value.as_ref())?;
+            check_sizes(self, key.as_ref(), value.as_ref()).await?;
             let put = Operation::put_with(key, value, options);
             write(self, put).await?.into_written()
         }
@@ -182,7 +182,8 @@ pub trait Store: Clone + MaybeSend + MaybeSync + 'static {
         options: WriteOptions,
     ) -> impl Future<Output = Result<Written>> + MaybeSend {
         async move {
-            let key = checked_key(key)?;
+            check_sizes(self, key.as_ref(), &[]).await?;
+            let key = copy(key);
             let delete = Operation::Delete { key, options };
             write(self, delete).await?.into_written()
         }
@@ -289,7 +290,8 @@ pub trait Store: Clone + MaybeSend + MaybeSync + 'static {
         options: IncrementOptions,
     ) -> impl Future<Output = Result<Count>> + MaybeSend {
         async move {
-            let key = checked_key(key)?;
+            check_sizes(self, key.as_ref(), &[]).await?;
+            let key = copy(key);
             let increment = Operation::Increment { key, by, options };
             write(self, increment).await?.into_count()
         }
@@ -313,7 +315,8 @@ pub trait Store: Clone + MaybeSend + MaybeSync + 'static {
         options: TouchOptions,
     ) -> impl Future<Output = Result<Option<SystemTime>>> + MaybeSend {
         async move {
-            let key = checked_key(key)?;
+            check_sizes(self, key.as_ref(), &[]).await?;
+            let key = copy(key);
             let touch = Operation::Touch { key, ttl, options };
             write(self, touch).await?.into_deadline()
         }
@@ -384,9 +387,14 @@ pub trait Store: Clone + MaybeSend + MaybeSync + 'static {
     }
 }
 
-fn checked_key(key: impl AsRef<[u8]>) -> Result<Bytes> {
-    limits::check_key(key.as_ref())?;
-    Ok(copy(key))
+/// Refuses a key or a value that is beyond its limit, before it is copied.
+pub(super) async fn check_sizes(store: &impl Store, key: &[u8], value: &[u8]) -> Result<()> {
+    let Err(exceeded) = limits::check_key(key).and_then(|()| limits::check_value(value)) else {
+        return Ok(());
+    };
+    // Under `simulate`, a loop that repeats an invalid call must reach a limit too.
+    store.sleep(Duration::ZERO).await;
+    Err(exceeded.into())
 }
 
 /// Executes a write, and lets the handle's watches know of it.

@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use super::operation::copy;
 use super::session::turns;
+use super::store::check_sizes;
 use super::{
     Bytes, Code, Error, Operation, ReadOptions, Result, Store, Value, Versions, WriteOptions,
 };
-use crate::limits::{self, UPDATE_ATTEMPTS};
+use crate::limits::UPDATE_ATTEMPTS;
 use crate::time::durations::doubled;
 
 /// The longest pause after the first attempt. It doubles with each further one.
@@ -168,6 +169,7 @@ pub(super) async fn run<V: AsRef<[u8]>, E: From<Error>>(
     mut change: impl FnMut(Option<Bytes>) -> Result<Option<V>, E>,
     options: UpdateOptions,
 ) -> Result<Option<Bytes>, E> {
+    check_sizes(store, key.as_ref(), &[]).await?;
     let key = copy(key);
     let mut writing = store.session().begin_update(&key);
     let change = |old| {
@@ -186,7 +188,6 @@ pub(crate) async fn attempt<E: From<Error>>(
     mut change: impl FnMut(Option<Bytes>) -> Result<Option<Bytes>, E>,
     options: UpdateOptions,
 ) -> Result<Option<Bytes>, E> {
-    limits::check_key(key).map_err(Error::from)?;
     let attempts = options.attempts.unwrap_or(UPDATE_ATTEMPTS);
     for attempt in 0..attempts {
         if attempt > 0 {
