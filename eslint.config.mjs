@@ -13,7 +13,7 @@ const tsconfig = JSON.parse(readFileSync(new URL('tsconfig.json', import.meta.ur
 export const legacyFiles = tsconfig.exclude.filter((pattern) => !pattern.includes('*'));
 
 export default defineConfig([
-  globalIgnores(['**/target', '**/dist', ...legacyFiles]),
+  globalIgnores(['**/target', '**/dist', '**/generated', ...legacyFiles]),
   js.configs.recommended,
   { languageOptions: { globals: { ...globals.browser, ...globals.node } } },
 ]);

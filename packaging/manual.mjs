@@ -41,7 +41,9 @@ export function copyNpmManual(folder) {
 /** @returns {Layout} */
 function sharedLayout() {
   const docs = filesIn('docs');
-  const example = ['Cargo.toml', 'index.html', 'src/main.rs'].map((file) => `examples/yew-app/${file}`);
+  const example = ['Cargo.toml', 'index.html', 'src/main.rs', 'src/style.css', 'src/todos.rs'].map(
+    (file) => `examples/yew-app/${file}`,
+  );
   const layout = new Map(['CHANGELOG.md', ...docs, ...example].map((file) => [file, file]));
   for (const file of filesIn(`${NPM}/examples`)) layout.set(file, posix.relative(NPM, file));
   return layout.set('crates/ringlab/README.md', 'docs/crate.md');

@@ -1,26 +1,21 @@
 // Uses the Yew example in Chromium.
-// Usage: node yew-app.mjs FOLDER, which is the output of `trunk build` in examples/yew-app.
+// Usage: node yew-app.mjs FOLDER RINGLAB_BINARY, where FOLDER is the output of `trunk build` in examples/yew-app.
 
-import assert from 'node:assert/strict';
+import { resolve } from 'node:path';
 
-import { onPage } from '../../crates/ringlab-wasm/npm/test/browser.mjs';
+import { serve } from '../../crates/ringlab-wasm/npm/test/browser.mjs';
+import { Servers } from '../../crates/ringlab-wasm/npm/test/client/servers.mjs';
 import { check, report } from '../../crates/ringlab-wasm/npm/test/harness.mjs';
+import { editInTwoTabs } from './todos.mjs';
 
-check('the Yew example keeps two copies of each key while a node comes and goes, and updates a key', () =>
-  onPage(process.argv[2], async (page) => {
-    const dogwood = page.getByRole('row', { name: 'dogwood' });
-    for (const [button, next] of [
-      ['Add', 'Remove'],
-      ['Remove', 'Add'],
-    ]) {
-      await dogwood.getByRole('button', { name: button }).click();
-      await dogwood.getByRole('button', { name: next }).waitFor();
-      assert.match(await page.getByRole('status').textContent(), /^[1-9]\d* of 300 keys .* is "User 42"/);
-      const copies = await page.locator('meter').evaluateAll((all) => all.reduce((sum, { value }) => sum + value, 0));
-      assert.equal(copies, 600);
-    }
-    await page.getByRole('button', { name: 'Edit' }).click();
-    await page.getByRole('status').getByText('user:42 is "User 42!"').waitFor();
+const [folder, binary] = process.argv.slice(2);
+const { address } = await serve(folder);
+
+check("the Yew example keeps two tabs' edits in the saved store", () => editInTwoTabs(address, 40));
+check("the Yew example keeps two tabs' edits on a server", () =>
+  Servers.with(resolve(binary), async (servers) => {
+    const server = await servers.ringlab(`--cors-origin=${new URL(address).origin}`);
+    await editInTwoTabs(`${address}?server=${server}`, 16);
   }),
 );
 

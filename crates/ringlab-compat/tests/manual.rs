@@ -8,9 +8,11 @@ use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 /// The files that hold a copy of each example.
-const COPIES: [&str; 2] = [
+const COPIES: [&str; 4] = [
     include_str!("manual.rs"),
     include_str!("../../ringlab-wasm/tests/bindings/manual.rs"),
+    include_str!("../../../examples/yew-app/src/main.rs"),
+    include_str!("../../../examples/yew-app/src/todos.rs"),
 ];
 
 /// Returns the files in `folder` and in its subfolders.

@@ -13,10 +13,14 @@ const INPUTS = [
   'rust-toolchain.toml',
   'crates/ringlab-sim/data',
   'crates/ringlab-wasm/npm/build.mjs',
-  ...['ringlab-core', 'ringlab-keyfile', 'ringlab-plan', 'ringlab-sim', 'ringlab-wasm'].flatMap((name) => [
-    `crates/${name}/Cargo.toml`,
-    `crates/${name}/src`,
-  ]),
+  ...[
+    'ringlab-core',
+    'ringlab-keyfile',
+    'ringlab-plan',
+    'ringlab-sim',
+    'ringlab-store-bindings',
+    'ringlab-wasm',
+  ].flatMap((name) => [`crates/${name}/Cargo.toml`, `crates/${name}/src`]),
 ];
 
 /** @param {string} root The repository. */

@@ -15,7 +15,7 @@ pub mod keyspace;
 #[cfg(feature = "keyfile")]
 pub mod keyfile;
 #[cfg(feature = "store")]
-pub mod store;
+pub use ringlab_store_bindings as store;
 #[cfg(feature = "cluster")]
 pub mod cluster;
 #[cfg(feature = "placement")]

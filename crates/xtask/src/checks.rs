@@ -1,5 +1,6 @@
 //! What each of the test [steps](crate::steps) does.
 
+use std::path::PathBuf;
 use std::process::Command;
 
 use crate::browser;
@@ -9,11 +10,10 @@ use crate::process::{self, Failure};
 use crate::profile::{Profile, WASM_DEV};
 use crate::tally::Tally;
 use crate::tier::Tier;
-use crate::{dashboard, dist, node, output, release, services, tidy, tools, trunk};
+use crate::{dashboard, dist, node, output, release, rust_page, services, tidy, tools, trunk};
 
 /// A separate workspace, which `--workspace` does not reach.
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
-const YEW_EXAMPLE: &str = "examples/yew-app/Cargo.toml";
 /// Lets the separate workspaces share the builds of their dependencies with this one.
 const SHARED_BUILD: &str = "--target-dir=target";
 const BENCH_BUILD: &[&str] = &["--manifest-path", BENCH_CRATE, SHARED_BUILD];
@@ -32,7 +32,12 @@ pub(crate) fn setup(checkout: &Checkout) -> Result<(), Failure> {
 
 pub(crate) fn fmt(checkout: &Checkout) -> Result<Tally, Failure> {
     let mut clean = true;
-    for manifest in ["Cargo.toml", tools::MANIFEST, BENCH_CRATE, YEW_EXAMPLE] {
+    for manifest in [
+        "Cargo.toml",
+        tools::MANIFEST,
+        BENCH_CRATE,
+        rust_page::EXAMPLE,
+    ] {
         let args = ["fmt", "--all", "--check", "--manifest-path", manifest];
         clean &= check(checkout.cargo().args(args)).passed == 1;
     }
@@ -47,7 +52,9 @@ pub(crate) fn tidy(checkout: &Checkout) -> Result<Tally, Failure> {
     for violation in &violations {
         output::print(violation);
     }
-    Ok(Tally::one(violations.is_empty()))
+    let mut tally = Tally::one(violations.is_empty());
+    tally += rust_page::check_bundles(checkout)?;
+    Ok(tally)
 }
 
 pub(crate) fn lint(checkout: &Checkout) -> Result<Tally, Failure> {
@@ -96,6 +103,8 @@ pub(crate) fn package(checkout: &Checkout) -> Result<Tally, Failure> {
     tally += check(checkout.cargo().args(args));
     // No other build has the store without serde.
     tally += clippy(checkout, &["-pringlab"]);
+    // Nor is the browser's crate built without its features anywhere else.
+    tally += clippy(checkout, &["-pringlab-browser", "--no-default-features"]);
     // Nor has any the database without its features.
     tally += clippy(checkout, &["-pringlab-db"]);
     Ok(tally)
@@ -104,10 +113,17 @@ pub(crate) fn package(checkout: &Checkout) -> Result<Tally, Failure> {
 pub(crate) fn lint_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
     tools::wasm_target(checkout)?;
     // The other crates have the same code on both targets.
-    let bindings = ["-pringlab-wasm", "--lib", "--test=bindings"];
-    let example = ["--manifest-path", YEW_EXAMPLE, SHARED_BUILD];
+    let bindings = [
+        "-pringlab-wasm",
+        "-pringlab-browser",
+        "--lib",
+        "--test=bindings",
+        "--test=browser",
+        "--example=tab",
+    ];
+    let example = ["--manifest-path", rust_page::EXAMPLE, SHARED_BUILD];
     let target = ["--no-deps", "--target", tools::WASM_TARGET];
-    let mut tally = clippy(checkout, &[bindings, target].concat());
+    let mut tally = clippy(checkout, &[&bindings[..], &target].concat());
     tally += clippy(checkout, &[example, target].concat());
     Ok(tally)
 }
@@ -175,23 +191,6 @@ pub(crate) fn edits(checkout: &Checkout) -> Result<Tally, Failure> {
     process::count(node.env("CHROME", browser::chromium(checkout)?))
 }
 
-pub(crate) fn yew_example(checkout: &Checkout) -> Result<Tally, Failure> {
-    tools::wasm_target(checkout)?;
-    tools::wasm_bindgen(checkout)?;
-    node::packages(checkout)?;
-    let site = checkout.path("target/yew-example");
-    process::run(
-        trunk::command(checkout)?
-            .current_dir(checkout.path(YEW_EXAMPLE).with_file_name(""))
-            .env("CARGO_TARGET_DIR", checkout.path("target"))
-            .args(["build", "--offline", "--dist"])
-            .arg(&site),
-    )?;
-    let mut node = checkout.command("node");
-    node.arg("packaging/test/yew-app.mjs").arg(site);
-    process::count(node.env("CHROME", browser::chromium(checkout)?))
-}
-
 pub(crate) fn e2e(checkout: &Checkout) -> Result<Tally, Failure> {
     process::count(&mut page_tests(checkout, "page")?)
 }
@@ -234,13 +233,16 @@ pub(crate) fn npm_client(checkout: &Checkout) -> Result<Tally, Failure> {
     services::install(checkout)?;
     services::install_nginx(checkout)?;
     let mut tests = consumer_tests(checkout, "test/client/run.mjs")?;
+    process::count(tests.arg(command_under_test(checkout)?))
+}
+
+/// Builds the `ringlab` command that the tests of this tier start, and returns its path.
+pub(crate) fn command_under_test(checkout: &Checkout) -> Result<PathBuf, Failure> {
     if checkout.tier() == Tier::Release {
-        tests.arg(release::published(checkout)?.binary());
-    } else {
-        process::run(&mut build_beside_tests(checkout, "ringlab"))?;
-        tests.arg(native::COMMAND);
+        return Ok(release::published(checkout)?.binary());
     }
-    process::count(&mut tests)
+    process::run(&mut build_beside_tests(checkout, "ringlab"))?;
+    Ok(native::COMMAND.into())
 }
 
 /// Like [`node::tests`], for a script that also needs other runtimes, libraries and a browser.
@@ -282,7 +284,7 @@ fn test_beside_dashboard(checkout: &Checkout, test: &str) -> Result<Command, Fai
     Ok(command)
 }
 
-fn wasm_tests(checkout: &Checkout) -> Result<Command, Failure> {
+pub(crate) fn wasm_tests(checkout: &Checkout) -> Result<Command, Failure> {
     tools::wasm_target(checkout)?;
     tools::test_runner(checkout)?;
     node::node(checkout)?;

@@ -27,6 +27,7 @@ mod release;
 mod release_check;
 mod remap;
 mod runner;
+mod rust_page;
 mod serve;
 mod services;
 mod sim;

@@ -8,7 +8,7 @@ use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::Profile;
 use crate::tally::Tally;
-use crate::{apt, browser, dashboard, node, services};
+use crate::{apt, browser, dashboard, node, rust_page, services};
 
 /// The programs that WebKit needs, and the Debian packages that have them.
 const PACKAGES: [(&str, &str); 4] = [
@@ -38,6 +38,7 @@ pub(crate) fn page(checkout: &Checkout) -> Result<Tally, Failure> {
 /// Runs the saved store's random test.
 pub(crate) fn store(checkout: &Checkout) -> Result<Tally, Failure> {
     let firefox = install(checkout)?;
+    rust_page::build_tab(checkout)?;
     let mut tests = node::tests(checkout, "test/other-browsers.mjs")?;
     tests.env("CHROME", browser::chromium(checkout)?);
     with_browsers(checkout, &tests, &firefox)

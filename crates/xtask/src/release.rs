@@ -9,11 +9,12 @@ use crate::process::{self, Failure};
 use crate::profile::Profile;
 use crate::tally::Tally;
 use crate::tier::Tier;
-use crate::{VERSION, apt, browser, dist, files, git, node, stamp, tidy};
+use crate::{VERSION, apt, browser, dist, files, git, node, stamp, tidy, trunk};
 
 /// The crates that are published as libraries.
-const LIBRARIES: [&str; 10] = [
+const LIBRARIES: [&str; 12] = [
     "ringlab",
+    "ringlab-browser",
     "ringlab-client",
     "ringlab-core",
     "ringlab-db",
@@ -22,6 +23,7 @@ const LIBRARIES: [&str; 10] = [
     "ringlab-plan",
     "ringlab-server",
     "ringlab-sim",
+    "ringlab-store-bindings",
     "ringlab-wire",
 ];
 const COMMAND: &str = "ringlab-cli";
@@ -111,6 +113,7 @@ fn build(checkout: &Checkout, profile: Profile, channel: Channel) -> Result<(), 
 fn try_files(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
     if profile == Profile::Release {
         node::package_managers(checkout)?;
+        trunk::install(checkout)?;
     }
     let output = dist::output(checkout, profile);
     let mut trials = checkout.command("node");

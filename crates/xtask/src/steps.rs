@@ -13,6 +13,7 @@ use crate::tally::Tally;
 use crate::tier::Tier::{self, Ci, Default, Nightly, Release};
 use crate::{
     binary, checks, dashboard, native, node, other_browsers, platforms, rehearsals, release,
+    rust_page,
 };
 
 /// A test step. Steps are independent, so each can run alone and builds whatever it lacks.
@@ -123,13 +124,13 @@ pub(crate) const STEPS: &[Step] = &[
 
     Step::new("fmt", Ci, "formatting of every crate",
         checks::fmt).in_background(),
-    Step::new("tidy", Ci, "layering and version pins",
+    Step::new("tidy", Ci, "layering, version pins and the committed bundles",
         checks::tidy).in_background().reads(Sources::Everything),
     Step::new("lint-js", Ci, "ESLint, tsc and Prettier on JavaScript",
         checks::lint_js).in_background(),
     Step::new("lint", Ci, "clippy on every crate",
         checks::lint).in_background(),
-    Step::new("lint-wasm", Ci, "clippy on the bindings and the Yew example as wasm32",
+    Step::new("lint-wasm", Ci, "clippy on the bindings, ringlab-browser and the Yew example as wasm32",
         checks::lint_wasm).in_background().reads(Sources::Shared),
     Step::new("lint-bench", Ci, "clippy on the benchmarks",
         checks::lint_bench).in_background().reads(Sources::Shared),
@@ -140,7 +141,9 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("trunk", Ci, "Trunk builds the same dashboard that the tests use",
         |checkout| single(dashboard::compare_with_trunk(checkout))).reads(Sources::Shared),
     Step::new("yew-example", Ci, "the Yew example, built by Trunk, in Chromium",
-        checks::yew_example).reads(sources::YEW_EXAMPLE),
+        rust_page::example).reads(sources::YEW_EXAMPLE).uses(Artefact::Binary),
+    Step::new("rust-page", Ci, "the crate ringlab-browser in Chromium: under wasm-bindgen-test, and beside JavaScript tabs",
+        rust_page::test).reads(sources::NPM_CLIENT).uses(Artefact::Binary),
     Step::new("npm-consumers", Ci, "the packed npm package in other runtimes, bundlers and browsers, its examples and the tutorial",
         checks::npm_consumers).reads(sources::NPM_CONSUMERS),
     Step::new("native-server", Ci, "the server's tests, on real sockets, files and Valkey",

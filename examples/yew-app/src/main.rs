@@ -1,88 +1,119 @@
-//! A Yew application that runs a Ringlab cluster. Start it with `trunk serve` in this folder.
+//! A to-do list that all tabs share. Start it with `trunk serve` in this folder. To keep the list on a
+//! server, run `ringlab serve --cors-origin http://127.0.0.1:8080`, and open `/?server=http://127.0.0.1:3000`.
 
-use ringlab::kv::{self, Store};
-use ringlab::{Cluster, SharedCluster};
+mod todos;
+
+use ringlab_browser::hooks::{use_entries, use_store};
+use ringlab_browser::kv::{self, AnyStore, Bytes};
+use ringlab_browser::{SavedStore, ServerStore};
+use web_sys::{HtmlInputElement, UrlSearchParams};
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-const KEYS: u32 = 300;
-const NODES: [&str; 6] = ["amber", "birch", "cedar", "dogwood", "elm", "fir"];
+use crate::todos::Todo;
 
-fn start() -> kv::Result<SharedCluster> {
-    let mut cluster = Cluster::builder()
-        .nodes(NODES.into_iter().take(3))
-        .n(2)
-        .build()?;
-    for id in 0..KEYS {
-        cluster.put(format!("user:{id}"), format!("User {id}"))?;
-    }
-    Ok(cluster.into_shared())
-}
-
-/// Adds to a key's value, without losing what another caller adds at the same time.
-async fn append(store: &impl Store, key: &str, text: &str) -> kv::Result<()> {
-    let extend =
-        |old: Option<kv::Bytes>| Some([&old.unwrap_or_default(), text.as_bytes()].concat());
-    store.update(key, extend).await?;
-    Ok(())
-}
-
-async fn edit_user(store: &SharedCluster) -> kv::Result<String> {
-    append(store, "user:42", "!").await?;
-    describe_user(&mut store.lock())
-}
-
-fn add_or_remove(cluster: &mut Cluster, name: &str) -> kv::Result<String> {
-    let moved = if cluster.is_running(name) {
-        cluster.remove(name)?
-    } else {
-        cluster.add(name)?
-    };
-    let (moved, user) = (moved.keys, describe_user(cluster)?);
-    Ok(format!("{moved} of {KEYS} keys have a new primary. {user}"))
-}
-
-fn describe_user(cluster: &mut Cluster) -> kv::Result<String> {
-    let value = cluster.get("user:42")?.unwrap_or_default();
-    let value = String::from_utf8_lossy(&value);
-    let replicas = cluster.replicas("user:42").join(" and ");
-    Ok(format!("user:42 is {value:?}, on {replicas}."))
-}
-
-fn row(store: &SharedCluster, name: &'static str, show: &Callback<kv::Result<String>>) -> Html {
-    let copies = store.lock().keys_on(name).map_or(0, |keys| keys.len());
-    let is_member = store.lock().is_running(name);
-    let store = store.clone();
-    let onclick = show.reform(move |_| add_or_remove(&mut store.lock(), name));
-    html! {
-        <tr>
-            <th scope="row">{ name }</th>
-            <td><meter max={KEYS.to_string()} value={copies.to_string()} /></td>
-            <td>{ format!("{copies} copies") }</td>
-            <td><button {onclick}>{ if is_member { "Remove" } else { "Add" } }</button></td>
-        </tr>
-    }
+async fn connect(server: Option<String>) -> kv::Result<AnyStore> {
+    Ok(match server {
+        Some(address) => AnyStore::new(ServerStore::connect(address)?),
+        None => AnyStore::new(SavedStore::connect("todos").await?),
+    })
 }
 
 #[component]
 fn App() -> Html {
-    let store = use_memo((), |()| start().expect("a new cluster accepts every put"));
-    let status = use_state(|| format!("Each of the {KEYS} keys is on two nodes."));
-    let show = use_callback(status.setter(), |result: kv::Result<String>, status| {
-        status.set(result.unwrap_or_else(|error| error.to_string()));
-    });
-    let edit = use_callback((store.clone(), show.clone()), |_, (store, show)| {
-        let (store, show) = (store.clone(), show.clone());
-        spawn_local(async move { show.emit(edit_user(&store).await) });
-    });
+    let content = match use_store(server_address(), connect) {
+        None => html! { <p>{ "Loading…" }</p> },
+        Some(Err(error)) => alert(&error),
+        Some(Ok(store)) => html! { <List {store} /> },
+    };
+    html! { <main><h1>{ "To do" }</h1>{ content }</main> }
+}
+
+#[derive(PartialEq, Properties)]
+struct ListProps {
+    store: AnyStore,
+}
+
+#[component]
+fn List(ListProps { store }: &ListProps) -> Html {
+    let list = use_entries::<Todo>(store, todos::PREFIX);
+    let (failure, input) = (use_state(|| None), use_node_ref());
+    let actions = Actions(store.clone(), failure.setter());
+    let onsubmit = {
+        let (actions, input) = (actions.clone(), input.clone());
+        move |event: SubmitEvent| {
+            event.prevent_default();
+            let input: HtmlInputElement = input.cast().expect("the form has its field");
+            let title = input.value();
+            input.set_value("");
+            actions.run(async move |store| {
+                let added = todos::add(&store, title.clone()).await;
+                added.inspect_err(|_| input.set_value(&title))
+            });
+        }
+    };
+    let item = |(key, todo): (&Bytes, &Todo)| {
+        let (marking, editing, removing) = (actions.clone(), list.clone(), list.clone());
+        let (marked, edited, removed) = (key.clone(), key.clone(), key.clone());
+        let onchange = move |event: Event| {
+            let (key, done) = (marked.clone(), field(&event).checked());
+            marking.run(async move |store| todos::mark(&store, &key, done).await);
+        };
+        let oninput = move |event: InputEvent| {
+            let title = field(&event).value();
+            editing.edit(&edited, move |todo| todo.title.clone_from(&title));
+        };
+        html! {
+            <li key={&*String::from_utf8_lossy(key)}>
+                <input type="checkbox" aria-label="Done" checked={todo.done} {onchange} />
+                <input aria-label="Title" value={todo.title.clone()} {oninput} />
+                <button aria-label="Remove" onclick={move |_| removing.remove(&removed)}>{ "✕" }</button>
+            </li>
+        }
+    };
+    let items: Html = list.iter().map(item).collect();
+    let left = list.iter().filter(|(_, todo)| !todo.done).count();
+    let onclick = move |_| actions.run(async |store| todos::remove_done(&store).await);
     html! {
-        <main>
-            <h1>{ "Ringlab in Yew" }</h1>
-            <table>{ for NODES.map(|name| row(&store, name, &show)) }</table>
-            <button onclick={edit}>{ "Edit user:42" }</button>
-            <p role="status">{ &*status }</p>
-        </main>
+        <>
+            <section>
+                <form {onsubmit}>
+                    <input ref={input} aria-label="New item" placeholder="What needs doing?" required=true />
+                    <button>{ "Add" }</button>
+                </form>
+                <ul>{ items }</ul>
+                <footer>
+                    <span role="status">{ if list.is_loading() { "Loading…".into() } else { format!("{left} left") } }</span>
+                    <button {onclick}>{ "Remove done" }</button>
+                </footer>
+            </section>
+            { failure.as_ref().or(list.error()).map(alert) }
+        </>
     }
+}
+
+/// Runs the logic for an event, and keeps its error for the page to show.
+#[derive(Clone)]
+struct Actions(AnyStore, UseStateSetter<Option<kv::Error>>);
+
+impl Actions {
+    fn run(&self, action: impl AsyncFnOnce(AnyStore) -> kv::Result<()> + 'static) {
+        let Self(store, failure) = self.clone();
+        spawn_local(async move { failure.set(action(store).await.err()) });
+    }
+}
+
+fn field(event: &Event) -> HtmlInputElement {
+    event.target_unchecked_into()
+}
+
+fn alert(error: &kv::Error) -> Html {
+    html! { <p role="alert">{ error.to_string() }</p> }
+}
+
+fn server_address() -> Option<String> {
+    let query = web_sys::window()?.location().search().ok()?;
+    UrlSearchParams::new_with_str(&query).ok()?.get("server")
 }
 
 fn main() {

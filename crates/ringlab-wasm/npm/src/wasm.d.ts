@@ -112,13 +112,13 @@ declare module '#wasm' {
   }
 
   type Maybe<T> = T | undefined;
-  export function reserveArguments(bytes: number): number;
-  export class Store {
+  export function ringlabReserveArguments(bytes: number): number;
+  export class RinglabStore {
     constructor(
       names: string[], weights: Float64Array, zones: string[], settingNames: string[], settingValues: string[],
       virtualNodes: Maybe<number>, startMillis: Maybe<number>,
     );
-    /** In this method and the next five, keys, values and strings are the lengths of what `reserveArguments` holds. */
+    /** In this method and the next five, keys, values and strings are the lengths of what `ringlabReserveArguments` holds. */
     read(key: number, r: Maybe<number>): number;
     readWatched(key: number): number;
     readConfirmed(key: number): number;
@@ -128,7 +128,7 @@ declare module '#wasm' {
     ): number;
     increment(key: number, by: number, ttl: Maybe<number>, r: Maybe<number>, w: Maybe<number>): number;
     touch(key: number, ttl: number, r: Maybe<number>, w: Maybe<number>): Maybe<number>;
-    copy(unixMillis: Maybe<number>): Store;
+    copy(unixMillis: Maybe<number>): RinglabStore;
     free(): void;
     freeSome(): boolean;
     reseed(seed: number): void;
@@ -154,22 +154,22 @@ declare module '#wasm' {
     setTime(unixMillis: number): boolean;
   }
 
-  export class Export {
+  export class RinglabExport {
     constructor(prefix: Uint8Array, r: Maybe<number>);
-    nextRecords(store: Store): Maybe<string>;
+    nextRecords(store: RinglabStore): Maybe<string>;
     header(): string;
     trailer(): string;
     free(): void;
   }
 
-  export class Import {
-    constructor(store: Store, seed: Uint8Array, bytes: number, missingOnly: boolean, replace: boolean);
+  export class RinglabImport {
+    constructor(store: RinglabStore, seed: Uint8Array, bytes: number, missingOnly: boolean, replace: boolean);
     push(chunk: Uint8Array): void;
     checkComplete(): void;
     takeChanges(changes: Map<string, Maybe<string>>): void;
     /** This and the next also free the import. */
-    finish(store: Store): { keys: number; expired: number; kept: number };
-    intoDraft(): Store;
+    finish(store: RinglabStore): { keys: number; expired: number; kept: number };
+    intoDraft(): RinglabStore;
   }
 
   export function render(document: Document, asMarkdown: boolean, maxRows: number): string;

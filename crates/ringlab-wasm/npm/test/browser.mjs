@@ -10,6 +10,7 @@ import { home } from './workspace.mjs';
 const { chromium } = createRequire(resolve(home, '../../../package.json'))('playwright-core');
 
 const KINDS = {
+  '.css': 'text/css; charset=utf-8',
   '.html': 'text/html; charset=utf-8',
   '.js': 'text/javascript; charset=utf-8',
   '.mjs': 'text/javascript; charset=utf-8',

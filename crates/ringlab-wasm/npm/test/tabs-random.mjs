@@ -1,5 +1,5 @@
 // Three tabs write, read and watch while they are paused, closed, reloaded and navigated at random. The page,
-// `consumers/saved/busy.html`, checks the order of its calls. CI runs a short form.
+// `consumers/saved/busy.html`, checks the order of its calls. Two of each three tabs use the crate ringlab-browser. CI runs a short form.
 // RINGLAB_SEED chooses other steps.
 
 import assert from 'node:assert/strict';
@@ -27,7 +27,8 @@ export function randomTabs(folder) {
       await withTabs(name, async (open) => {
         if (nightly) await goBack(await open(address), name);
         await restore(await open(address), await open(address));
-        await churn(() => open(`${address}busy.html#${SEED}`));
+        let opened = 0;
+        await churn(() => open(`${address}busy.html${(opened += 1) % 3 === 2 ? '' : '?rust'}#${SEED}`));
       }).finally(stop);
     });
   }

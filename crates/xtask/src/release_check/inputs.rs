@@ -14,7 +14,8 @@ use crate::steps::{Artefact, Sources, Step, TEST_CODE};
 use crate::{dist, files, git};
 
 /// Pages that the compiler or a build reads, and which therefore count as code.
-const COMPILED_PAGES: [&str; 4] = [
+const COMPILED_PAGES: [&str; 5] = [
+    "crates/ringlab-browser/README.md",
     "crates/ringlab-core/README.md",
     "crates/ringlab-plan/README.md",
     "crates/ringlab-sim/data/README.md",

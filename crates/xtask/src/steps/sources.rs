@@ -56,7 +56,11 @@ pub(super) const NPM: Sources = Sources::Tests(&[
 pub(super) const NPM_CONSUMERS: Sources =
     Sources::Tests(&["*/npm/test/*", ":!*/npm/test/client/*"]);
 pub(super) const NPM_CLIENT: Sources = Sources::Tests(&["*/npm/test/*"]);
-pub(super) const YEW_EXAMPLE: Sources = Sources::Tests(&["packaging/test/yew-app.mjs"]);
+pub(super) const YEW_EXAMPLE: Sources = Sources::Tests(&[
+    "packaging/test/todos.mjs",
+    "packaging/test/yew-app.mjs",
+    "*/npm/test/client/servers.mjs",
+]);
 
 /// The dashboard's tests in Chromium.
 pub(super) const PAGE: Sources = Sources::Tests(&[

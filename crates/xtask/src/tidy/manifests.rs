@@ -18,7 +18,9 @@ const INTERNAL: &[(&str, &[&str])] = &[
     ("client", &["core"]),
     ("cli", &["client", "core", "keyfile", "plan", "server"]),
     ("loadgen", &["client"]),
-    ("wasm", &["core", "plan", "sim"]),
+    ("store-bindings", &["core"]),
+    ("browser", &["core", "store-bindings"]),
+    ("wasm", &["core", "plan", "sim", "store-bindings"]),
     ("web", &["client", "core", "plan", "sim", "workers"]),
     ("workers", &["core", "plan", "sim"]),
     ("bench", &["ringlab", "disk", "sim"]),
@@ -26,7 +28,7 @@ const INTERNAL: &[(&str, &[&str])] = &[
     ("compat", &["core", "disk"]),
     ("contract", &["core"]),
     ("testkit", &[]),
-    ("yew-app", &["ringlab"]),
+    ("yew-app", &["browser"]),
     ("tools", &[]),
     ("wasm-bindgen-test-runner", &[]),
     ("xtask", &[]),
@@ -38,6 +40,8 @@ const PLATFORM: &[(&[&str], &[&str])] = &[
         &["wasm-bindgen"],
         &[
             "ringlab-sim",
+            "ringlab-browser",
+            "ringlab-store-bindings",
             "ringlab-wasm",
             "ringlab-web",
             "ringlab-workers",
@@ -48,6 +52,8 @@ const PLATFORM: &[(&[&str], &[&str])] = &[
         &["js-sys"],
         &[
             "ringlab-core",
+            "ringlab-browser",
+            "ringlab-store-bindings",
             "ringlab-wasm",
             "ringlab-web",
             "ringlab-workers",
@@ -62,6 +68,8 @@ const PLATFORM: &[(&[&str], &[&str])] = &[
             "gloo",
         ],
         &[
+            "ringlab-browser",
+            "ringlab-store-bindings",
             "ringlab-wasm",
             "ringlab-web",
             "ringlab-workers",
@@ -69,7 +77,10 @@ const PLATFORM: &[(&[&str], &[&str])] = &[
         ],
     ),
     (&["utoipa"], &["ringlab-client", "ringlab-server"]),
-    (&["yew"], &["ringlab-web", "ringlab-yew-app"]),
+    (
+        &["yew"],
+        &["ringlab-browser", "ringlab-web", "ringlab-yew-app"],
+    ),
     (&["axum", "utoipa-axum"], &["ringlab-server"]),
     (
         &["hyper"],

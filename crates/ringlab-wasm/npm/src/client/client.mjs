@@ -20,6 +20,7 @@ import { sendBatch } from './batch.mjs';
 import { NOW } from './clock.mjs';
 import { keptType, mergedEntry, siblingsError, toFound, toSiblings } from './entries.mjs';
 import { ClientError, aborted, invalidArgument, quoteKey, requestError, wasCleared } from './errors.mjs';
+import { EXECUTE, EXECUTE_ALL, isVerbatim } from './internal.mjs';
 import { PAGE_LIMIT, openCursor, pages, sealCursor } from './listing.mjs';
 import { LiveList } from './live-list.mjs';
 import { Guard, OwnWrites } from './own-writes.mjs';
@@ -226,8 +227,7 @@ export class Client {
       // Encoding a large batch takes long enough for another tab to clear the store meanwhile.
       const startedAt = this.#transport.order?.now();
       const checked = Array.from(operations, batchOperation);
-      for (const operation of checked) operation.startedAt = startedAt;
-      const results = await this.#write(checked, () => sendBatch(this.#transport, this.#sender, checked, options));
+      const results = await this.#sendBatch(checked, startedAt, options);
       for (const [index, operation] of checked.entries())
         outcomes.push(await this.#toOutcome(operation, results[index], options));
       return outcomes;
@@ -284,6 +284,34 @@ export class Client {
 
   [NOW]() {
     return this.#transport.now();
+  }
+
+  /**
+   * @param {Operation} operation
+   * @param {api.CallOptions} options
+   */
+  async [EXECUTE](operation, options) {
+    return this.#send(operation.op, operation, options, (result) =>
+      operation.op === 'get' ? toSiblings(result) : result,
+    );
+  }
+
+  /**
+   * @param {Operation[]} operations
+   * @param {api.CallOptions} options
+   */
+  [EXECUTE_ALL](operations, options) {
+    return this.#call(() => this.#sendBatch(operations, this.#transport.order?.now(), options));
+  }
+
+  /**
+   * @param {Operation[]} operations
+   * @param {number | undefined} startedAt
+   * @param {api.CallOptions} options
+   */
+  #sendBatch(operations, startedAt, options) {
+    for (const operation of operations) operation.startedAt = startedAt;
+    return this.#write(operations, () => sendBatch(this.#transport, this.#sender, operations, options));
   }
 
   #checkOpen() {
@@ -601,6 +629,7 @@ export class Client {
           await options.onError?.(error);
           await this.#sender.backOff({ round: failures, firstMs: WATCH_BACKOFF_MS, extraMs: error.retryAfter, signal });
           failures += 1;
+          if (isVerbatim(options)) [given, misses] = [undefined, 1];
           continue;
         }
         failures = 0;
@@ -652,9 +681,12 @@ export class Client {
    * @param {Success} found
    * @param {api.GetOptions} options
    */
-  #toEntry(key, found, { merge = this.#merge }) {
+  #toEntry(key, found, options) {
     const { siblings = [] } = found;
-    if (siblings.length < 2) return siblings.length === 0 ? undefined : new Entry(siblings[0], found);
+    if (siblings.length === 1) return new Entry(siblings[0], found);
+    if (isVerbatim(options)) return /** @type {never} */ (toSiblings(found));
+    if (siblings.length === 0) return undefined;
+    const { merge = this.#merge } = options;
     if (!merge) throw siblingsError(key, found);
     return Promise.resolve(merge(toSiblings(found).values, decodeKey(key))).then((merged) =>
       mergedEntry(merged, found),

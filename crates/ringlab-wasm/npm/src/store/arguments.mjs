@@ -62,7 +62,7 @@ const EXPORT = { prefix: checkedElsewhere, r: integer(1) };
 /**
  * Gives the arguments of the binding's constructor.
  * @param {StoreOptions} options
- * @returns {ConstructorParameters<typeof import('#wasm').Store>}
+ * @returns {ConstructorParameters<typeof import('#wasm').RinglabStore>}
  */
 export function storeArguments(options) {
   checkRules('Store', STORE, options);

@@ -1,6 +1,6 @@
 // What a `Store` and its clients share: the cluster in the WebAssembly, its clock, and the watches that wait on it.
 
-import { Store as RawStore } from '#wasm';
+import { RinglabStore as RawStore } from '#wasm';
 
 import { PAGE_SIZE } from '../client/listing.mjs';
 import { ready } from '../instance.mjs';

@@ -1,6 +1,6 @@
 // Exports and imports, as steps that can run at once or in short tasks.
 
-import { Export, Import } from '#wasm';
+import { RinglabExport as Export, RinglabImport as Import } from '#wasm';
 
 import { backupText } from '../client/backup.mjs';
 import { toBytes } from '../client/data.mjs';
@@ -8,7 +8,7 @@ import { encoder } from '../client/text.mjs';
 import { hasStopped } from '../instance.mjs';
 import { runAtOnce } from './steps.mjs';
 
-/** @import { Store as RawStore } from '#wasm' */
+/** @import { RinglabStore as RawStore } from '#wasm' */
 /** @import { Backup, Failed, ImportMode } from '../client/transport.js' */
 /** @import { Imported } from '../store.js' */
 /** @import { Steps } from './steps.mjs' */

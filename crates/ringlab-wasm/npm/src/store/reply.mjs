@@ -15,7 +15,7 @@ let view = new DataView(bytes.buffer);
 /** The text of the latest result. The next usually has the same place and length, and a new view takes long to make. */
 let textBytes = bytes;
 
-/** Copies a result out of the module's memory, part by part. The binding's `store/results.rs` has the layout. */
+/** Copies a result out of the module's memory, part by part. The binding's `results.rs` has the layout. */
 class Reader {
   #offset;
   #end;

@@ -1,12 +1,12 @@
 // Passes reads and writes to the WebAssembly. Their strings and bytes go through the buffer of the binding's
-// `store/arguments.rs`, and each method takes their lengths.
+// `arguments.rs`, and each method takes their lengths.
 
-import { reserveArguments } from '#wasm';
+import { ringlabReserveArguments as reserveArguments } from '#wasm';
 
 import { memory } from '../instance.mjs';
 import { decodeCount, decodePage, decodeRecord } from './reply.mjs';
 
-/** @import { Store as RawStore } from '#wasm' */
+/** @import { RinglabStore as RawStore } from '#wasm' */
 /** @import { ListQuery, Operation, Success } from '../client/transport.js' */
 
 const NO_BYTES = new Uint8Array();

@@ -40,7 +40,7 @@ import { SavedTransport } from './saved/transport.mjs';
 import { connect } from './tabs/connect.mjs';
 import { StoreTransport } from './transport.mjs';
 
-/** @import { Store as RawStore } from '#wasm' */
+/** @import { RinglabStore as RawStore } from '#wasm' */
 /** @import { Key, ListOptions } from '../client.js' */
 /** @import { Operation, Success } from '../client/transport.js' */
 /** @import * as api from '../store.js' */

@@ -9,7 +9,7 @@ import { storeError } from './errors.mjs';
 import { RecordBatch } from './record-batch.mjs';
 import { RecordReader } from './records.mjs';
 
-/** @import { Store as RawStore } from '#wasm' */
+/** @import { RinglabStore as RawStore } from '#wasm' */
 /** @import { OpenOptions } from '../../store.js' */
 /** @import { Database, Metadata } from './database.mjs' */
 

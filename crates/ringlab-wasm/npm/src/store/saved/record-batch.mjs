@@ -2,7 +2,7 @@
 
 import { encoder } from '../../client/text.mjs';
 
-/** @import { Store as RawStore } from '#wasm' */
+/** @import { RinglabStore as RawStore } from '#wasm' */
 
 /** A batch is full with the record that reaches either of these limits. */
 const LIMITS = { records: 128, characters: 1 << 18 };

@@ -260,7 +260,7 @@ export class SavedStore {
 
 /**
  * @param {Database} database
- * @param {import('#wasm').Store} cluster
+ * @param {import('#wasm').RinglabStore} cluster
  * @param {import('./database.mjs').Metadata} metadata
  * @param {boolean} isMetadataSaved
  */

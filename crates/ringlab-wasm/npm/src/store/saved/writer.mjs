@@ -5,7 +5,7 @@ import { ALL_RECORDS, METADATA } from './database.mjs';
 import { storageError, toFailure } from './errors.mjs';
 import { isLeaving } from './page.mjs';
 
-/** @import { Store as RawStore } from '#wasm' */
+/** @import { RinglabStore as RawStore } from '#wasm' */
 /** @import { ClientError } from '../../client/errors.mjs' */
 /** @import { Failure } from '../../client/transport.js' */
 /** @import { Durability } from '../../store.js' */

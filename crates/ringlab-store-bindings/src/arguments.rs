@@ -11,7 +11,7 @@ thread_local! {
 
 /// Makes room for this many bytes of arguments, and returns their address, which is valid until the next call.
 #[must_use]
-#[wasm_bindgen(js_name = reserveArguments)]
+#[wasm_bindgen(js_name = ringlabReserveArguments)]
 pub fn reserve_arguments(bytes: usize) -> usize {
     BUFFER.with_borrow_mut(|buffer| {
         buffer.resize(bytes, 0);
@@ -20,7 +20,7 @@ pub fn reserve_arguments(bytes: usize) -> usize {
 }
 
 /// Calls `f` with the arguments that have these lengths.
-pub(super) fn with<const N: usize, R>(lengths: [usize; N], f: impl FnOnce([&[u8]; N]) -> R) -> R {
+pub(crate) fn with<const N: usize, R>(lengths: [usize; N], f: impl FnOnce([&[u8]; N]) -> R) -> R {
     BUFFER.with_borrow(|buffer| {
         let mut rest = &buffer[..];
         let mut arguments = [rest; N];
@@ -32,6 +32,6 @@ pub(super) fn with<const N: usize, R>(lengths: [usize; N], f: impl FnOnce([&[u8]
 }
 
 /// Converts an optional argument in ASCII, which is empty if it was omitted.
-pub(super) fn text(bytes: &[u8]) -> Option<String> {
+pub(crate) fn text(bytes: &[u8]) -> Option<String> {
     (!bytes.is_empty()).then(|| String::from_utf8(bytes.to_vec()).unwrap_or_default())
 }

@@ -14,7 +14,7 @@ thread_local! {
 }
 
 /// If the memory has grown, has the allocator take a quarter more, where that is available.
-pub(super) fn reserve() {
+pub(crate) fn reserve() {
     let bytes = memory_bytes();
     if bytes != RESERVED.get() {
         reserve_bytes(bytes / 4);
@@ -22,7 +22,7 @@ pub(super) fn reserve() {
 }
 
 /// Makes room for roughly what a backup of this size adds to three replicas.
-pub(super) fn reserve_for_import(backup_bytes: usize) {
+pub(crate) fn reserve_for_import(backup_bytes: usize) {
     reserve_bytes(backup_bytes.saturating_mul(4).min(IMPORT_BYTES_MAX));
 }
 

@@ -10,11 +10,11 @@ use super::reply::{failure, object};
 use super::{Builder, Store, count, headroom};
 
 /// An export in progress.
-#[wasm_bindgen]
+#[wasm_bindgen(js_name = RinglabExport)]
 #[derive(Debug)]
 pub struct Export(cluster::Export);
 
-#[wasm_bindgen]
+#[wasm_bindgen(js_class = RinglabExport)]
 #[allow(
     clippy::missing_errors_doc,
     reason = "each method fails like `Cluster::export_with`"
@@ -48,11 +48,11 @@ impl Export {
 }
 
 /// An import in progress. The store stays as it is until [`Self::finish`].
-#[wasm_bindgen]
+#[wasm_bindgen(js_name = RinglabImport)]
 #[derive(Debug)]
 pub struct Import(cluster::Import);
 
-#[wasm_bindgen]
+#[wasm_bindgen(js_class = RinglabImport)]
 #[allow(
     clippy::missing_errors_doc,
     reason = "each method fails like `Cluster::import_with`"
@@ -112,7 +112,7 @@ impl Import {
 }
 
 /// Sets each key in `map` to its record, or to `undefined` if it is missing.
-pub(super) fn set_records(map: &Map, records: Vec<(String, Option<Vec<u8>>)>) {
+pub(crate) fn set_records(map: &Map, records: Vec<(String, Option<Vec<u8>>)>) {
     for (key, line) in records {
         let record = line.as_deref().map(String::from_utf8_lossy);
         map.set(&key.into(), &record.as_deref().into());

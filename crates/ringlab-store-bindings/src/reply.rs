@@ -13,7 +13,7 @@ extern "C" {
     pub type Reply;
 
     #[wasm_bindgen(method, js_name = addMove)]
-    pub(super) fn moved(
+    pub(crate) fn moved(
         this: &Reply,
         key: &[u8],
         from: Option<&str>,
@@ -22,7 +22,7 @@ extern "C" {
     );
 }
 
-pub(super) fn failure(error: kv::Error) -> JsValue {
+pub(crate) fn failure(error: kv::Error) -> JsValue {
     object([
         ("code", error.code().name().into()),
         ("status", error.code().status().into()),
@@ -31,7 +31,7 @@ pub(super) fn failure(error: kv::Error) -> JsValue {
     ])
 }
 
-pub(super) fn object<const N: usize>(properties: [(&str, JsValue); N]) -> JsValue {
+pub(crate) fn object<const N: usize>(properties: [(&str, JsValue); N]) -> JsValue {
     let object = Object::new();
     for (name, value) in &properties {
         // Setting a property on a new object cannot fail.
@@ -40,7 +40,7 @@ pub(super) fn object<const N: usize>(properties: [(&str, JsValue); N]) -> JsValu
     object.into()
 }
 
-pub(super) fn unix_millis(time: SystemTime) -> f64 {
+pub(crate) fn unix_millis(time: SystemTime) -> f64 {
     let elapsed = time.duration_since(UNIX_EPOCH).unwrap_or_default();
     elapsed.as_millis() as u64 as f64
 }

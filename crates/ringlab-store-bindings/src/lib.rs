@@ -1,4 +1,5 @@
-//! Bindings for [`ringlab_core::Cluster`], which the entry `ringlab/store` wraps.
+//! Bindings for [`ringlab_core::Cluster`], which the npm package's `src/store/` wraps. The crate
+//! `ringlab-browser` links them into an application, so their JavaScript names have a prefix.
 //!
 //! The package has checked the arguments' types. Reading or building a JavaScript object from here is
 //! slow, so each option is a parameter, and the strings and bytes of keys and values pass through the
@@ -27,11 +28,11 @@ pub use self::reply::Reply;
 use self::reply::{failure, object, unix_millis};
 
 /// A cluster in memory. Its methods throw an object with `code`, `status`, `message` and `mayBeStored`.
-#[wasm_bindgen]
+#[wasm_bindgen(js_name = RinglabStore)]
 #[derive(Debug)]
 pub struct Store(Cluster);
 
-#[wasm_bindgen]
+#[wasm_bindgen(js_class = RinglabStore)]
 #[allow(
     clippy::missing_errors_doc,
     reason = "each method fails like that of `Cluster`"

@@ -33,13 +33,13 @@ thread_local! {
     static RESULT: RefCell<Writer> = const { RefCell::new(Writer { fields: Vec::new(), text: Vec::new() }) };
 }
 
-pub(super) struct Writer {
+pub(crate) struct Writer {
     fields: Vec<u8>,
     text: Vec<u8>,
 }
 
 /// Returns the address of the result that `fill` writes, which is valid until the next result.
-pub(super) fn write(fill: impl FnOnce(&mut Writer) -> kv::Result<()>) -> Result<usize, JsValue> {
+pub(crate) fn write(fill: impl FnOnce(&mut Writer) -> kv::Result<()>) -> Result<usize, JsValue> {
     RESULT.with_borrow_mut(|out| {
         out.clear();
         fill(out).map_err(failure)?;
@@ -49,11 +49,11 @@ pub(super) fn write(fill: impl FnOnce(&mut Writer) -> kv::Result<()>) -> Result<
 
 impl Writer {
     /// Returns the size of the result so far.
-    pub(super) const fn len(&self) -> usize {
+    pub(crate) const fn len(&self) -> usize {
         self.fields.len() + self.text.len()
     }
 
-    pub(super) fn key(&mut self, key: &[u8]) {
+    pub(crate) fn key(&mut self, key: &[u8]) {
         let is_text = key.is_ascii();
         self.words([key.len(), is_text.into()]);
         match is_text {
@@ -63,7 +63,7 @@ impl Writer {
     }
 
     /// Adds a record with its values.
-    pub(super) fn found(&mut self, record: &Record) -> kv::Result<()> {
+    pub(crate) fn found(&mut self, record: &Record) -> kv::Result<()> {
         self.written(Some(record));
         let count_at = self.fields.len() - size_of::<u32>();
         let mut count = 0;
@@ -79,7 +79,7 @@ impl Writer {
     }
 
     /// Adds a record without its values. A write that leaves siblings has none.
-    pub(super) fn written(&mut self, record: Option<&Record>) {
+    pub(crate) fn written(&mut self, record: Option<&Record>) {
         let start = self.text.len();
         record.inspect(|record| record.append_context(&mut self.text));
         let middle = self.text.len();
@@ -87,7 +87,7 @@ impl Writer {
         self.words([middle - start, self.text.len() - middle, 0]);
     }
 
-    pub(super) fn count(&mut self, count: Count) {
+    pub(crate) fn count(&mut self, count: Count) {
         self.number(count.value as f64);
         self.number(count.expires_at.map_or(0.0, unix_millis));
     }
