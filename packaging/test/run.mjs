@@ -1,5 +1,5 @@
 // Tries the files of a release outside the checkout. `cargo xtask release` and `cargo xtask install` run this.
-// Usage: node run.mjs FOLDER [archive | npm | managers | readme | container | crates | wasmCrate | storeCrate | clone]...
+// Usage: node run.mjs FOLDER [archive | npm | managers | readme | container | crates | wasmCrate | rustPage | storeCrate | clone]...
 
 import { resolve } from 'node:path';
 
@@ -12,6 +12,7 @@ import { crates } from './crates.mjs';
 import { managers } from './managers.mjs';
 import { npm } from './npm.mjs';
 import { clone, readme } from './readme.mjs';
+import { rustPage } from './rust-page.mjs';
 import { storeCrate } from './store-crate.mjs';
 import { wasmCrate } from './wasm-crate.mjs';
 
@@ -20,7 +21,7 @@ const release = resolve(folder);
 // A test build has no crates, and its binary is not static.
 const trials = testProfile
   ? { archive, npm, managers, readme }
-  : { archive, npm, managers, readme, container, crates, wasmCrate, storeCrate, clone };
+  : { archive, npm, managers, readme, container, crates, wasmCrate, rustPage, storeCrate, clone };
 
 check('the checksums match', () => run(release, 'sha256sum', '--check', '--strict', 'SHA256SUMS'));
 for (const [name, register] of Object.entries(trials)) {
