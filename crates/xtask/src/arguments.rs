@@ -123,7 +123,7 @@ Usage: cargo xtask TASK
       --minutes M           Start no step after M minutes, and list what remains
   [test] STEP...          Run only the named steps, with all their tests
   bench [NAME] [OPTIONS]  Run benchmarks and write JSON to target/bench/. NAME is one of
-                          ring, comparison, plan, npm, database, page
+                          ring, comparison, plan, npm, database, page, rust-page
   bench npm --baseline DIR
                           Also compare the store with the package whose dist/ is DIR
   bench page --baseline DIR

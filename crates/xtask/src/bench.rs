@@ -8,17 +8,18 @@ use std::path::{Path, PathBuf};
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::Profile;
-use crate::{browser, dashboard, node, tools};
+use crate::{browser, dashboard, node, rust_page, tools};
 
 const CORE: &str = "crates/ringlab-bench/Cargo.toml";
 
 /// The name and launcher of a benchmark outside `ringlab-bench`.
 type Bench = (&'static str, fn(&Checkout) -> Result<(), Failure>);
-const OTHERS: [Bench; 4] = [
+const OTHERS: [Bench; 5] = [
     ("database", database),
     ("plan", plan),
     ("npm", |checkout| npm(checkout, None)),
     ("page", |checkout| page(checkout, None)),
+    ("rust-page", rust_page::bench),
 ];
 
 /// Runs the benchmark named in `args`, or all of them if `args` is empty. Arguments that name none

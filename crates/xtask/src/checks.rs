@@ -37,6 +37,7 @@ pub(crate) fn fmt(checkout: &Checkout) -> Result<Tally, Failure> {
         tools::MANIFEST,
         BENCH_CRATE,
         rust_page::EXAMPLE,
+        rust_page::BENCH,
     ] {
         let args = ["fmt", "--all", "--check", "--manifest-path", manifest];
         clean &= check(checkout.cargo().args(args)).passed == 1;

@@ -5,13 +5,14 @@ use std::process::Command;
 use crate::checkout::Checkout;
 use crate::checks::{self, check};
 use crate::process::{self, Failure};
-use crate::profile::WASM_DEV;
+use crate::profile::{Profile, WASM_DEV};
 use crate::tally::Tally;
 use crate::tier::Tier;
 use crate::{browser, node, tools, trunk};
 
-/// A separate workspace, which `--workspace` does not reach.
+/// These two are separate workspaces, which `--workspace` does not reach.
 pub(crate) const EXAMPLE: &str = "examples/yew-app/Cargo.toml";
+pub(crate) const BENCH: &str = "crates/ringlab-browser/bench/Cargo.toml";
 /// Selecting the dashboard too gives the libraries the same features as there.
 const PACKAGES: [&str; 2] = ["-pringlab-browser", "-pringlab-web"];
 
@@ -75,6 +76,17 @@ pub(crate) fn example(checkout: &Checkout) -> Result<Tally, Failure> {
         }
     }
     Ok(tally)
+}
+
+/// Measures a Rust page's download, and its calls beside those of the npm package.
+pub(crate) fn bench(checkout: &Checkout) -> Result<(), Failure> {
+    node::stage(checkout, Profile::Release)?;
+    let args = [
+        "crates/ringlab-browser/bench/run.mjs",
+        "target/npm/package/dist",
+    ];
+    let mut node = checkout.command("node");
+    process::run(node.args(args).env("CHROME", browser::chromium(checkout)?))
 }
 
 fn in_example<'a>(checkout: &Checkout, command: &'a mut Command) -> &'a mut Command {

@@ -20,6 +20,7 @@ const INTERNAL: &[(&str, &[&str])] = &[
     ("loadgen", &["client"]),
     ("store-bindings", &["core"]),
     ("browser", &["core", "store-bindings"]),
+    ("browser-bench", &["browser"]),
     ("wasm", &["core", "plan", "sim", "store-bindings"]),
     ("web", &["client", "core", "plan", "sim", "workers"]),
     ("workers", &["core", "plan", "sim"]),
@@ -41,6 +42,7 @@ const PLATFORM: &[(&[&str], &[&str])] = &[
         &[
             "ringlab-sim",
             "ringlab-browser",
+            "ringlab-browser-bench",
             "ringlab-store-bindings",
             "ringlab-wasm",
             "ringlab-web",
@@ -53,6 +55,7 @@ const PLATFORM: &[(&[&str], &[&str])] = &[
         &[
             "ringlab-core",
             "ringlab-browser",
+            "ringlab-browser-bench",
             "ringlab-store-bindings",
             "ringlab-wasm",
             "ringlab-web",
@@ -69,6 +72,7 @@ const PLATFORM: &[(&[&str], &[&str])] = &[
         ],
         &[
             "ringlab-browser",
+            "ringlab-browser-bench",
             "ringlab-store-bindings",
             "ringlab-wasm",
             "ringlab-web",
@@ -79,7 +83,12 @@ const PLATFORM: &[(&[&str], &[&str])] = &[
     (&["utoipa"], &["ringlab-client", "ringlab-server"]),
     (
         &["yew"],
-        &["ringlab-browser", "ringlab-web", "ringlab-yew-app"],
+        &[
+            "ringlab-browser",
+            "ringlab-browser-bench",
+            "ringlab-web",
+            "ringlab-yew-app",
+        ],
     ),
     (&["axum", "utoipa-axum"], &["ringlab-server"]),
     (
