@@ -7,7 +7,7 @@ pub const KEY_BYTES_MAX: usize = 16 << 10;
 /// Maximum length of a value, in bytes.
 pub const VALUE_BYTES_MAX: usize = 1 << 20;
 /// The content type of a value that was stored without one.
-pub const DEFAULT_TYPE: &str = "application/octet-stream";
+pub(crate) const DEFAULT_TYPE: &str = "application/octet-stream";
 /// How many times an update reads and writes its key before it gives up.
 pub(crate) const UPDATE_ATTEMPTS: u32 = 100;
 /// What a watch has instead of an entity tag for a key without a value.

@@ -10,7 +10,8 @@
 
 /// The first bytes of every envelope.
 pub const MAGIC: &[u8] = b"\xF5RL";
-pub use crate::limits::DEFAULT_TYPE;
+/// The content type of a value that was stored without one.
+pub const DEFAULT_TYPE: &str = crate::limits::DEFAULT_TYPE;
 const VERSION: u8 = 1;
 const RENEWAL_VERSION: u8 = 3;
 
