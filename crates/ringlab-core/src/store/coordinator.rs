@@ -566,7 +566,8 @@ fn replicas(placement: &Placement, key: &Key, config: &RequestConfig) -> Prefere
 
 /// Returns the replicas that a command goes to, and how many of them must answer.
 fn quorum(command: &Command, config: &RequestConfig, view: ClusterView<'_>) -> Quorum {
-    let (placement, other) = if command.kind() != RequestKind::Get || config.round.writes_back() {
+    let stores = config.round.writes_back() || config.has_write_quorum;
+    let (placement, other) = if command.kind() != RequestKind::Get || stores {
         // During a change, a write needs a quorum of the old replicas and one of the new. Reads may
         // switch to the new ones at any moment, or the change may be aborted.
         view.layout.writes()

@@ -182,6 +182,14 @@ fn a_failed_touch_does_not_keep_a_fenced_value_as_a_sibling() {
     assert_eq!(Trial::api_from_seed(5_307_835).run(&keep).violations, []);
 }
 
+/// W rises from 2 to 3 while a confirmation waits for its turn, and later gets read one replica.
+#[test]
+fn a_confirmation_has_the_w_of_its_coordinator() {
+    let keep = "51-54,60-61,85-87,89,94,100,103,124,130-131,133-134,250,254";
+    let keep: Keep = keep.parse().unwrap();
+    assert_eq!(Trial::api_from_seed(10_008_268).run(&keep).violations, []);
+}
+
 fn three_nodes() -> Trial {
     let mut trial = Trial::api_from_seed(0);
     (trial.setup.nodes, trial.setup.settings) = (3, SMALL_SETTINGS);

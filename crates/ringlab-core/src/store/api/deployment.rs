@@ -78,9 +78,11 @@ impl Deployment {
     /// # Errors
     ///
     /// Fails if the key is invalid.
-    pub fn confirm_request(self, key: &[u8], mut sizes: QuorumConfig) -> ApiResult<Request> {
-        sizes.r = sizes.r.max(sizes.w);
-        self.watch_request(key, sizes)
+    pub fn confirm_request(self, key: &[u8], sizes: QuorumConfig) -> ApiResult<Request> {
+        let mut request = self.watch_request(key, sizes)?;
+        // Only the coordinator knows W, which may be changing.
+        request.has_write_quorum = true;
+        Ok(request)
     }
 
     /// Builds the request of a write.

@@ -27,6 +27,8 @@ pub(super) struct RequestConfig {
     pub(super) round: Round,
     /// Whether this is the read of a watch, which must never return an older state than an earlier one.
     pub(super) is_monotonic: bool,
+    /// Whether that read must leave its result on the replicas that a write needs.
+    pub(super) has_write_quorum: bool,
     /// The cluster's R, or `None` during a change, when other reads may ask other replicas.
     pub(super) settled_r: Option<u32>,
     /// Whether a read needs a quorum of the new replicas as well as of the old ones.
@@ -58,12 +60,13 @@ impl RequestConfig {
             fencing: request.fencing,
             round: request.round,
             is_monotonic: request.is_monotonic,
+            has_write_quorum: request.has_write_quorum,
             settled_r: view.layout.change().is_none().then_some(sizes.r),
             reads_both_rings: view.may_have_missed_commit || repairs_new_ring,
             unix_millis: view.unix_millis,
         };
         fencing::apply(&mut config, request, requested, view)?;
-        if config.reads_both_rings {
+        if config.reads_both_rings || config.has_write_quorum {
             // The fastest replicas need not form a quorum of both rings.
             config.hedge_percentile = 0;
         }
@@ -108,6 +111,9 @@ impl RequestConfig {
         if self.is_conditional || self.is_monotonic {
             // Majorities overlap each other even if R and W change between two requests.
             size = size.max(default).max(replicas / 2 + 1);
+        }
+        if self.has_write_quorum {
+            size = size.max(cluster.w);
         }
         size.min(self.n(cluster))
     }

@@ -224,6 +224,7 @@ fn is_supported(request: &Request) -> bool {
         // `RequestConfig::resolve` handles these.
         options: _,
         is_monotonic: _,
+        has_write_quorum: _,
         fencing: _,
         // `Node::write_directly` has turned this into the value's deadline.
         ttl: _,

@@ -36,6 +36,8 @@ pub struct Request {
     pub(crate) is_renewal: bool,
     /// Whether this is a read whose result must outlast a membership change, as that of a watch must.
     pub(crate) is_monotonic: bool,
+    /// Whether such a read must also leave its result on as many replicas as a write would.
+    pub(crate) has_write_quorum: bool,
     /// Set by the sequencer.
     pub(crate) fencing: Option<Fencing>,
     pub(crate) round: Round,
@@ -157,6 +159,7 @@ impl From<Command> for Request {
             ttl: None,
             is_renewal: false,
             is_monotonic: false,
+            has_write_quorum: false,
             fencing: None,
             round: Round::Plain,
         }

@@ -135,6 +135,7 @@ impl Attempt {
                 delete.options.r = self.request.options.r;
                 delete.options.merge = self.request.options.merge;
                 delete.is_monotonic = self.request.is_monotonic;
+                delete.has_write_quorum = self.request.has_write_quorum;
                 (delete, Round::Confirm { failed_below })
             }
         };
