@@ -22,7 +22,7 @@ import { keptType, mergedEntry, siblingsError, toFound, toSiblings } from './ent
 import { ClientError, aborted, invalidArgument, quoteKey, requestError, wasCleared } from './errors.mjs';
 import { EXECUTE, EXECUTE_ALL, isVerbatim } from './internal.mjs';
 import { PAGE_LIMIT, openCursor, pages, sealCursor } from './listing.mjs';
-import { LiveList } from './live-list.mjs';
+import { LiveList, digestOfEntries } from './live-list.mjs';
 import { Guard, OwnWrites } from './own-writes.mjs';
 import { link } from './semaphore.mjs';
 import { Sender, isTransient } from './sender.mjs';
@@ -645,11 +645,13 @@ export class Client {
         const entries = /** @type {api.ListedEntry[]} */ (state);
         if (guard.isStale && !(list?.hasNews(guard.writes) && (await list.amend(entries, guard.writes)))) continue;
         if (signal.aborted) continue;
-        // An amended list is followed by the one that the store has, even if that has not changed.
-        [given, misses] = guard.isStale ? [undefined, misses] : [found.version, 0];
+        // After an amended list, the store's is read at once, and given if it differs.
+        /** @type {string | number | undefined} */
+        const before = given;
+        [given, misses] = guard.isStale ? [digestOfEntries(entries), misses] : [found.version, 0];
         list?.noteGiven(guard.writes);
         guard.endRead();
-        yield state;
+        if (given !== before) yield state;
       }
     } finally {
       this.#watches.delete(stop);

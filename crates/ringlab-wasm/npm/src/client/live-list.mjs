@@ -1,5 +1,6 @@
 // Follows a listing for `watchEntries`. A `Store` reports its changes, whereas a server has to be polled.
 
+import { toFound } from './entries.mjs';
 import { ClientError, aborted } from './errors.mjs';
 import { isAbove, pages, positionIn } from './listing.mjs';
 import { keysOf } from './own-writes.mjs';
@@ -222,6 +223,12 @@ export function digestOf(parts) {
   }
   return sum;
 }
+
+/**
+ * Gives the digest that a listing with these entries has.
+ * @param {ListedEntry[]} entries
+ */
+export const digestOfEntries = (entries) => digestOf([entries.map((entry) => listItem(entry.key, toFound(entry)))]);
 
 /**
  * Sorts the items by their keys, and keeps one for each.
