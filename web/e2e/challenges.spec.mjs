@@ -67,6 +67,16 @@ test(
     expect(readFileSync(await (await download).path(), 'utf8')).toContain(
       `\r\n1,"Li, Zoe",'${name},Lose an acknowledged write,Solved: same run as line 2,3 of 3,`,
     );
+
+    // Only the teacher knows that the first row is a student, and that an ID is a submission's.
+    const form = ['1\tAda Byron\tabsent', `2\t=Zøe <i>Łi</i>\t${link}`, `3\t=Zøe <i>Łi</i>\t${link}`];
+    await cluster.role('textbox', 'Links to mark').fill(form.join('\n'));
+    await cluster.click('Mark links');
+    await cluster.role('checkbox', 'Column 2').check();
+    await expect(totals).toHaveCount(0);
+    await expectAccessible(page);
+    await cluster.choose('The first row is', 'A student');
+    await expect(totals).toHaveText([/^Student/, /^Ada Byron0/, /^=Zøe <i>Łi<.i>1/]);
   },
 );
 

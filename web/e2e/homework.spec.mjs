@@ -139,6 +139,7 @@ test(
     const table = teacher.role('table', 'Verdicts');
     await expect(table.locator('.badge')).toHaveText(Array(8).fill('Solved'));
     await expect(table.getByRole('row').last().getByRole('cell')).toContainText([...cells, NAME, 'Solved']);
+    await teacher.role('checkbox', 'Column 3').check();
     await expect(teacher.role('table', 'Totals')).toContainText(`${cells[2]}8`);
     const [run] = await Promise.all([page.context().waitForEvent('page'), table.getByRole('link').nth(4).click()]);
     await expect(run.locator('#app .verdict')).toContainText('Solved · 5 of 6');

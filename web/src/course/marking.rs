@@ -1,5 +1,6 @@
 //! Takes a list of links, and shows the worker's verdict on each as a table and as a CSV file.
 
+mod layout;
 mod roster;
 mod totals;
 
@@ -9,6 +10,8 @@ use ringlab_plan::internal::format::csv_field;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
+use self::layout::Layout;
+use self::roster::own_text;
 use self::totals::{Owner, Total, Totals};
 use crate::curriculum::attempt::Status;
 use crate::format::numbers::ratio;
@@ -34,7 +37,7 @@ struct Sheet {
     id: u32,
     is_running: bool,
     expected: usize,
-    header: Vec<String>,
+    layout: Layout,
     rows: Vec<Rc<Mark>>,
     refusal: Option<String>,
 }
@@ -42,6 +45,8 @@ struct Sheet {
 enum Update {
     Start(u32),
     Stop,
+    Header(Option<bool>),
+    Columns(Option<Vec<usize>>),
     Reply(u32, Reply),
 }
 
@@ -59,13 +64,13 @@ impl Reducible for Sheet {
                 }
             }
             Update::Stop => sheet.is_running = false,
+            Update::Header(has_header) => sheet.layout.has_header = has_header,
+            Update::Columns(columns) => sheet.layout.columns = columns,
             Update::Reply(id, _) if id != sheet.id || !sheet.is_running => {}
             Update::Reply(_, Reply::Refused(reason)) => {
                 (sheet.refusal, sheet.is_running) = (Some(reason), false)
             }
-            Update::Reply(_, Reply::Started(rows, header)) => {
-                (sheet.expected, sheet.header) = (rows, header)
-            }
+            Update::Reply(_, Reply::Started(rows)) => sheet.expected = rows,
             Update::Reply(_, Reply::Row(mark)) => {
                 // Nothing tells which of two equal runs is the copy.
                 let is_original = |row: &&mut Rc<Mark>| {
@@ -102,23 +107,25 @@ pub(super) fn Marking() -> Html {
             worker.send(&(id, text.map(|area| area.value())));
         }
     };
-    let can_save = !sheet.is_running && !sheet.rows.is_empty();
-    let save = can_save.then(|| {
-        let sheet = sheet.clone();
-        move |_| {
-            download(
-                "ringlab-marks.csv",
-                "text/csv",
-                csv(&sheet.header, &sheet.rows, &url_for("")).as_bytes(),
-            )
-        }
-    });
-    let columns = Rc::new(pasted_columns(&sheet.rows));
+    let is_done = !sheet.is_running && !sheet.rows.is_empty();
     // Whose name a link has depends on the whole class.
-    let totals = use_memo((sheet.id, can_save), |_| {
-        can_save.then(|| Totals::of(&sheet.header, &sheet.rows))
+    let layout = is_done.then(|| sheet.layout.settled(&sheet.rows));
+    let layout = layout.unwrap_or_default();
+    let (header, rows) = sheet
+        .rows
+        .split_at((layout.has_header == Some(true)).into());
+    let header = header.first().map_or(&[][..], |row| &row.cells);
+    let naming = layout.has_header.and(layout.columns.clone());
+    let totals = naming.map(|columns| Totals::of(columns, rows));
+    let totals = totals.as_ref();
+    let save = totals.map(|totals| {
+        let csv = csv(header, rows, totals, &url_for(""));
+        move |_| download("ringlab-marks.csv", "text/csv", csv.as_bytes())
     });
-    let owner = |index: usize| totals.as_ref().as_ref().and_then(|it| it.owners[index]);
+    let updates = sheet.dispatcher();
+    let choose = Callback::from(move |update| updates.dispatch(update));
+    let columns = Rc::new(pasted_columns(rows));
+    let owner = |index: usize| totals.and_then(|it| it.owners[index]);
     html! {
         <Card title="Mark homework">
             <p class="muted">
@@ -129,18 +136,19 @@ pub(super) fn Marking() -> Html {
             <div class="row">
                 <button class="button" onclick={ask(true)}>{ "Mark links" }</button>
                 <button class="button" aria-disabled={(!sheet.is_running).to_string()} onclick={ask(false)}>{ "Stop" }</button>
-                <button class="button" aria-disabled={(!can_save).to_string()} onclick={save}>{ "Download CSV" }</button>
-                <span role="status">{ tally(&sheet, totals.as_ref().as_ref()) }</span>
+                <button class="button" aria-disabled={totals.is_none().to_string()} onclick={save}>{ "Download CSV" }</button>
+                <span role="status">{ tally(&sheet, rows, totals) }</span>
                 if sheet.is_running {
                     <progress class="progress" max="1" value={ratio(sheet.rows.len() as u64, sheet.expected as u64).to_string()} aria-label="Marking" />
                 }
             </div>
             if let Some(refusal) = &sheet.refusal { <Notice tone={Tone::Bad}>{ refusal }</Notice> }
-            if let Some(totals) = &*totals { { totals_table(totals) } }
+            if is_done { { layout.view(&sheet.rows, &choose) } }
+            if let Some(totals) = totals { { totals_table(totals) } }
             if !sheet.rows.is_empty() {
                 <Table label="Verdicts">
-                    <thead><tr>for heading in headings(&sheet.header, &columns) { <th>{ heading }</th> }</tr></thead>
-                    <tbody>{ for sheet.rows.iter().enumerate().map(|(index, mark)| html! { <Row key={index} {mark} owner={owner(index)} columns={&columns} /> }) }</tbody>
+                    <thead><tr>for heading in headings(header, &columns) { <th>{ heading }</th> }</tr></thead>
+                    <tbody>{ for rows.iter().enumerate().map(|(index, mark)| html! { <Row key={index} {mark} owner={owner(index)} columns={&columns} /> }) }</tbody>
                 </Table>
             }
         </Card>
@@ -175,17 +183,19 @@ fn totals_table(totals: &Totals) -> Html {
 }
 
 /// Counts the rows whose verdict is “Solved”, so not a solution under another name.
-fn tally(sheet: &Sheet, totals: Option<&Totals>) -> String {
-    let (done, all) = (sheet.rows.len(), sheet.expected);
+fn tally(sheet: &Sheet, rows: &[Rc<Mark>], totals: Option<&Totals>) -> String {
+    let (done, all) = (rows.len(), sheet.expected + rows.len() - sheet.rows.len());
     let foreign: usize = totals.map_or(0, |it| it.students.iter().map(|it| it.foreign).sum());
     let is_solved = |row: &&Rc<Mark>| row.status == Some(Status::Solved);
-    let solved = sheet.rows.iter().filter(is_solved).count() - foreign;
+    let solved = rows.iter().filter(is_solved).count() - foreign;
     match all {
         0 => String::new(),
         _ if sheet.is_running => format!("Marking: {done} of {all}."),
+        _ if totals.is_none() && done > 0 => {
+            "For the totals, say below how to read your rows.".to_owned()
+        }
         _ if done < all => format!("Stopped after {done} of {all}, with {solved} solved."),
-        _ if sheet.header.is_empty() => format!("{solved} of {all} solved."),
-        _ => format!("{solved} of {all} solved. The first row was read as a header."),
+        _ => format!("{solved} of {all} solved."),
     }
 }
 
@@ -211,11 +221,11 @@ fn cell(mark: &Mark, column: usize) -> &str {
     mark.cells.get(column).map_or("", String::as_str)
 }
 
-/// Returns the pasted columns that hold more than links.
+/// Returns the pasted columns that hold more than links and their titles.
 fn pasted_columns(rows: &[Rc<Mark>]) -> Vec<usize> {
     let columns = rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
     (0..columns)
-        .filter(|&column| rows.iter().any(|row| !cell(row, column).is_empty()))
+        .filter(|&column| rows.iter().any(|row| !own_text(row, column).is_empty()))
         .collect()
 }
 
@@ -272,9 +282,8 @@ fn Row(
 }
 
 /// `page` is the URL to which a link's fragment is added.
-fn csv(header: &[String], rows: &[Rc<Mark>], page: &str) -> String {
+fn csv(header: &[String], rows: &[Rc<Mark>], totals: &Totals, page: &str) -> String {
     let columns = pasted_columns(rows);
-    let totals = Totals::of(header, rows);
     let fields =
         |cells: &[String]| Vec::from_iter(cells.iter().map(|cell| csv_field(cell))).join(",");
     // Without the byte order mark, Excel misreads names that are not ASCII.
@@ -332,6 +341,10 @@ fn as_text(name: &str) -> String {
 mod tests {
     use super::*;
 
+    fn csv_of(rows: &[Rc<Mark>]) -> String {
+        csv(&[], rows, &Totals::of(vec![0], rows), "")
+    }
+
     #[test]
     fn names_stay_text_in_a_spreadsheet() {
         let names = ["=1+1", "00123", "4711", "1-2", "Li, \"Ada\""];
@@ -341,7 +354,7 @@ mod tests {
         });
         let expected = ["'=1+1", "'00123", "4711", "'1-2", "\"Li, \"\"Ada\"\"\""];
         assert!(
-            csv(&[], &rows.map(Rc::new), "")
+            csv_of(&rows.map(Rc::new))
                 .lines()
                 .skip(1)
                 .eq(expected.map(|name| format!("0,{name},,Not judged,,,,0")))
@@ -356,7 +369,7 @@ mod tests {
             name: "1-2".to_owned(),
             ..Mark::default()
         };
-        let csv = csv(&[], &[Rc::new(row)], "");
+        let csv = csv_of(&[Rc::new(row)]);
         assert!(
             csv.contains("\n0,'1-2,7.5,2026-11-03,\"-0,5\",'00123,'-1+A1,'=A1,'1-2,"),
             "{csv}"

@@ -1,17 +1,10 @@
-//! Finds the students in the teacher's rows, and says whose name a link has.
+//! Says whose name a link has.
 
-use std::rc::Rc;
-
-use js_sys::JsString;
+use js_sys::{Array, JsString, Object, Reflect};
 use ringlab_core::internal::sorted::SortedSet;
 
 use crate::curriculum::address::Chapter;
 use crate::wire::marking::Mark;
-
-/// Words in a column's title which suggest that the column identifies students.
-const TITLES: [&str; 5] = ["student", "id", "number", "email", "mail"];
-/// Words which suggest that it identifies their work instead, as in "Submission ID".
-const OTHER_TITLES: [&str; 5] = ["assignment", "challenge", "file", "response", "submission"];
 
 type Words = SortedSet<String>;
 
@@ -71,18 +64,36 @@ impl Student {
 
 /// Splits a name into words, in lower case and without accents.
 fn words(name: &str) -> Words {
-    // The browser has Unicode's tables, which are too large to add to the page.
-    let mut name = if cfg!(target_arch = "wasm32") {
-        JsString::from(name).normalize("NFD").into()
-    } else {
-        name.to_owned()
-    };
-    name.retain(|it| !matches!(it, '\u{300}'..='\u{36f}'));
+    // Through upper case, `ß` becomes `ss`, and `ı` becomes `i`.
+    let mut name = name.to_uppercase().to_lowercase();
+    if cfg!(target_arch = "wasm32") && !name.is_ascii() {
+        name = String::from(JsString::from(name).normalize("NFD"));
+        name = name.chars().map(base_letters).collect();
+    }
     let words = name.split(|it: char| !it.is_alphanumeric());
     words
-        .filter(|word| !word.is_empty())
-        .map(str::to_lowercase)
+        .filter(|it| !it.is_empty())
+        .map(str::to_owned)
         .collect()
+}
+
+/// Returns the ASCII letters of which `letter` is a variant, as `l` for `ł`, or else itself. The
+/// browser's collation knows them, and a library's tables are too large to add to the page.
+fn base_letters(letter: char) -> String {
+    match letter {
+        '\u{300}'..='\u{36f}' => String::new(),
+        '\u{c0}'..='\u{2af}' => {
+            let (locales, options) = (Array::of1(&"en".into()), Object::new());
+            Reflect::set(&options, &"sensitivity".into(), &"base".into()).ok();
+            let text = JsString::from(letter);
+            let mut bases = ('a'..='z')
+                .map(String::from)
+                .chain(["ae".into(), "oe".into()]);
+            let base = bases.find(|base| text.locale_compare(base, &locales, &options) == 0);
+            base.unwrap_or_else(|| letter.into())
+        }
+        _ => letter.into(),
+    }
 }
 
 /// Returns a cell without the titles that *Copy my solutions* writes before its links.
@@ -93,97 +104,4 @@ pub(super) fn own_text(mark: &Mark, column: usize) -> &str {
         cell = rest.trim_end();
     }
     cell
-}
-
-/// Returns the columns that identify the students: their names, and whatever tells namesakes apart.
-pub(super) fn naming_columns(header: &[String], rows: &[Rc<Mark>]) -> Vec<usize> {
-    let mut naming = name_columns(header, rows);
-    for column in super::pasted_columns(rows) {
-        if !is_about_work(&title(header, column)) && separates_namesakes(column, &naming, rows) {
-            naming.push(column);
-        }
-    }
-    naming.sort_unstable();
-    naming
-}
-
-fn title(header: &[String], column: usize) -> Words {
-    header.get(column).map(|it| words(it)).unwrap_or_default()
-}
-
-fn is_about_work(title: &Words) -> bool {
-    OTHER_TITLES.iter().any(|&word| title.contains(word))
-}
-
-/// Returns whether `column` holds surnames, email addresses or student numbers, and differs between rows
-/// that `naming` takes for one student.
-fn separates_namesakes(column: usize, naming: &[usize], rows: &[Rc<Mark>]) -> bool {
-    let is_beside_name = naming.iter().any(|it| it.abs_diff(column) == 1);
-    let is_surname = |cell: &str| {
-        !cell.contains(|it: char| it.is_numeric() || it == ':')
-            && cell.contains(|it: char| it.is_alphabetic() && !it.is_lowercase())
-    };
-    // A mark has fewer digits, and a date has separators.
-    let is_number = |cell: &str| {
-        let digits = cell.trim_start_matches(char::is_alphabetic);
-        digits.len() >= 4 && digits.bytes().all(|it| it.is_ascii_digit())
-    };
-    let mut pairs = Vec::new();
-    for row in rows {
-        let name = Vec::from_iter(naming.iter().map(|&it| own_text(row, it))).join(" ");
-        let cell = own_text(row, column);
-        if name.trim().is_empty() {
-            continue;
-        } else if !(cell.contains('@') || is_number(cell) || is_beside_name && is_surname(cell)) {
-            return false;
-        }
-        pairs.push(format!("{name}\t{cell}").to_lowercase());
-    }
-    // In order, and without repeats.
-    let pairs = Words::from_iter(pairs);
-    let pairs = Vec::from_iter(pairs.iter().filter_map(|it| it.split_once('\t')));
-    let by_name = Vec::from_iter(pairs.chunk_by(|one, other| one.0 == other.0));
-    let namesakes = by_name.iter().filter(|pairs| pairs.len() > 1).count();
-    let distinct = Words::from_iter(pairs.iter().map(|(_, cell)| (*cell).to_owned())).len();
-    // A submission's number differs for most students, and a remark such as “Late” is shared by many.
-    (1..=by_name.len().div_ceil(2)).contains(&namesakes) && 2 * distinct > by_name.len() + namesakes
-}
-
-/// Returns the columns whose title says that they name the students, and those that have the names in the
-/// links. Failing both, it is the first that has words, or else whole numbers.
-fn name_columns(header: &[String], rows: &[Rc<Mark>]) -> Vec<usize> {
-    let columns = super::pasted_columns(rows);
-    let signed = rows.iter().filter(|row| !row.name.is_empty());
-    let signed = Vec::from_iter(signed.map(|row| (row, Signature::new(&row.name))));
-    let matches = Vec::from_iter(columns.iter().map(|&column| {
-        let fits = signed.iter().filter(|(row, signature)| {
-            Student::new([own_text(row, column)]).is_some_and(|it| it.fit(signature) > 0)
-        });
-        fits.count()
-    }));
-    let most = matches.iter().copied().max().unwrap_or(0);
-    let is_titled = |column: usize| {
-        let title = title(header, column);
-        title
-            .iter()
-            .any(|word| word.ends_with("name") || TITLES.contains(&&**word))
-            && !is_about_work(&title)
-    };
-    // A few matches are chance, or a remark about another student.
-    let named = columns
-        .iter()
-        .zip(matches)
-        .filter(|&(&column, matches)| is_titled(column) || 2 * matches > most);
-    let named = Vec::from_iter(named.map(|(&column, _)| column));
-    if !named.is_empty() {
-        return named;
-    }
-    let first = |is_name: fn(&str) -> bool| {
-        columns
-            .iter()
-            .copied()
-            .find(|&column| rows.iter().any(|row| is_name(own_text(row, column))))
-    };
-    let has_words = |cell: &str| cell.contains(char::is_alphabetic) && !cell.contains([':', '/']);
-    Vec::from_iter(first(has_words).or_else(|| first(|cell| cell.parse::<u64>().is_ok())))
 }

@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use ringlab_core::internal::sorted::SortedMap;
 
-use super::roster::{Signature, Student, naming_columns, own_text};
+use super::roster::{Signature, Student, own_text};
 use crate::curriculum::attempt::Status;
 use crate::wire::marking::Mark;
 
@@ -41,9 +41,10 @@ pub(super) struct Totals {
 }
 
 impl Totals {
-    pub(super) fn of(header: &[String], rows: &[Rc<Mark>]) -> Self {
+    /// `columns` are those that name the students.
+    pub(super) fn of(columns: Vec<usize>, rows: &[Rc<Mark>]) -> Self {
         let mut totals = Self {
-            columns: naming_columns(header, rows),
+            columns,
             ..Self::default()
         };
         let listed = Vec::from_iter(rows.iter().map(|row| {

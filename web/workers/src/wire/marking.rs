@@ -22,8 +22,8 @@ impl Channel for MarkingChannel {
 pub enum Marking {
     /// Nothing is judged, for this reason.
     Refused(String),
-    /// This many rows will follow. The cells are those of the header row, if there is one.
-    Started(usize, Vec<String>),
+    /// This many rows will follow.
+    Started(usize),
     Row(Mark),
 }
 

@@ -39,12 +39,12 @@ impl Service for Marker {
 
     fn handle(self: Rc<Self>, _: &Rc<WorkerState>, (id, text): (u32, Option<String>)) {
         let mut job = self.0.start();
-        let (header, entries) = match text.as_deref().map(pasted::parse) {
+        let entries = match text.as_deref().map(pasted::parse) {
             Some(Ok(entries)) => entries,
             Some(Err(reason)) => return Self::reply(&(id, Marking::Refused(reason))),
             None => return,
         };
-        Self::reply(&(id, Marking::Started(entries.len(), header)));
+        Self::reply(&(id, Marking::Started(entries.len())));
         spawn_local(async move {
             let mut class = Class::default();
             for entry in entries {

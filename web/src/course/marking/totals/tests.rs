@@ -4,7 +4,7 @@ use super::*;
 
 /// Takes rows of `cells > name in the link > challenge`, and returns each student's total. A row
 /// without a challenge has a link that could not be judged.
-fn totals(header: &str, rows: &[&str]) -> Vec<String> {
+fn totals(columns: &[usize], rows: &[&str]) -> Vec<String> {
     let cells = |text: &str| Vec::from_iter(text.split('|').map(str::to_owned));
     let rows = Vec::from_iter(rows.iter().map(|row| {
         let mut parts = row.split('>');
@@ -17,7 +17,7 @@ fn totals(header: &str, rows: &[&str]) -> Vec<String> {
             ..Mark::default()
         })
     }));
-    let students = Totals::of(&cells(header), &rows).students;
+    let students = Totals::of(columns.to_vec(), &rows).students;
     students
         .iter()
         .map(|it| format!("{} {}", it.student.label, it.solved.len()))
@@ -27,21 +27,18 @@ fn totals(header: &str, rows: &[&str]) -> Vec<String> {
 #[test]
 fn a_link_under_another_name_or_none_earns_nothing() {
     assert_eq!(
-        totals("", &["Zoë>Zoë>zone", "Cy>Zoë>zone", "Di>>zone"]),
+        totals(&[0], &["Zoë>Zoë>zone", "Cy>Zoë>zone", "Di>>zone"]),
         ["Zoë 1", "Cy 0", "Di 0"]
     );
-    assert_eq!(totals("", &["3/11/2026|Cy>Zoë>zone"]), ["Cy 0"]);
-    assert_eq!(totals("", &["4712>4711>zone"]), ["4712 0"]);
+    assert_eq!(totals(&[1], &["3/11/2026|Cy>Zoë>zone"]), ["Cy 0"]);
+    assert_eq!(totals(&[0], &["4712>4711>zone"]), ["4712 0"]);
     assert_eq!(
-        totals("", &["Ann>Ann Lee>zone", "Ann Lee>Ann Lee>zone"]),
+        totals(&[0], &["Ann>Ann Lee>zone", "Ann Lee>Ann Lee>zone"]),
         ["Ann 0", "Ann Lee 1"]
     );
-    assert_eq!(
-        totals("First name|Surname", &["Cy|Li>Zoë Li>zone"]),
-        ["Cy Li 0"]
-    );
+    assert_eq!(totals(&[0, 1], &["Cy|Li>Zoë Li>zone"]), ["Cy Li 0"]);
     let remark = ["Ada|>Ada>zone", "Ben|>Ben>zone", "Cy|with Zoë>Zoë>zone"];
-    assert_eq!(totals("", &remark), ["Ada 1", "Ben 1", "Cy 0"]);
+    assert_eq!(totals(&[0], &remark), ["Ada 1", "Ben 1", "Cy 0"]);
 }
 
 #[test]
@@ -53,9 +50,9 @@ fn a_student_is_counted_once_whatever_her_links_and_other_cells() {
         "4 Nov, 09:32|Zoë|>>balance",
         "4 Nov, 09:33|Zoë|",
     ];
-    assert_eq!(totals("", &rows), ["Zoë 2"]);
+    assert_eq!(totals(&[1], &rows), ["Zoë 2"]);
     let form = ["1|Zoë>Zoë>zone", "2|Zoë>Zoë>hint"];
-    assert_eq!(totals("Submission ID|Name", &form), ["Zoë 2"]);
+    assert_eq!(totals(&[1], &form), ["Zoë 2"]);
 }
 
 #[test]
@@ -63,51 +60,13 @@ fn a_student_need_not_write_her_name_as_the_teacher_does() {
     for name in ["Zoë", "zoë li", "4711", "Zoë Mei Li", "zl@example.edu"] {
         let row = format!("Li, Zoë|4711|zl@example.edu|7.5>{name}>zone");
         assert_eq!(
-            totals("Name|ID|Email|Quiz", &[&row]),
+            totals(&[0, 1, 2], &[&row]),
             ["Li, Zoë 4711 zl@example.edu 1"],
             "{name}"
         );
     }
     let namesakes = ["Zoë|Li>Zoë>zone", "Zoë|Wu>Zoë>hint"];
-    assert_eq!(
-        totals("First name|Last name", &namesakes),
-        ["Zoë Li 1", "Zoë Wu 1"]
-    );
-}
-
-#[test]
-fn namesakes_stay_apart_without_a_header() {
-    for [one, other] in [
-        ["Li", "Wu"],
-        ["4711", "s4712"],
-        ["li@example.edu", "wu@example.edu"],
-    ] {
-        let rows = [
-            format!("Zoë|{one}|7.5>Zoë>zone"),
-            format!("Zoë|{other}|9>Zoë>hint"),
-            format!("Zoë|{one}|8>Zoë>next"),
-        ];
-        for header in ["", "Prénom|Autre|Note"] {
-            assert_eq!(
-                totals(header, &rows.each_ref().map(String::as_str)),
-                [format!("Zoë {one} 2"), format!("Zoë {other} 1")]
-            );
-        }
-    }
-    let numbered = [
-        "1001|Zoë>Zoë>zone",
-        "1002|Zoë>Zoë>hint",
-        "1003|Cy>Cy>zone",
-        "1004|Cy>Cy>hint",
-    ];
-    assert_eq!(totals("", &numbered), ["Zoë 2", "Cy 2"]);
-    let remarked = [
-        "Zoë|Late>Zoë>zone",
-        "Zoë|Early>Zoë>hint",
-        "Cy|Late>Cy>zone",
-        "Di|Late>Di>zone",
-    ];
-    assert_eq!(totals("", &remarked), ["Zoë 2", "Cy 1", "Di 1"]);
+    assert_eq!(totals(&[0, 1], &namesakes), ["Zoë Li 1", "Zoë Wu 1"]);
 }
 
 #[test]
@@ -118,9 +77,9 @@ fn rows_without_a_name_go_by_their_links() {
         "Fill a bigger node>Cy>balance",
         ">>hint",
     ];
-    assert_eq!(totals("", &copied), ["Zoë 1", "Cy 1"]);
+    assert_eq!(totals(&[0], &copied), ["Zoë 1", "Cy 1"]);
     assert_eq!(
-        totals("", &["Zoë Li>Zoë>zone", "Hand a key on>Zoë>next"]),
+        totals(&[0], &["Zoë Li>Zoë>zone", "Hand a key on>Zoë>next"]),
         ["Zoë Li 2"]
     );
 }

@@ -264,10 +264,7 @@ impl Student {
 
 fn mark(text: &str) -> Vec<Mark> {
     let mut class = Class::default();
-    let entries = pasted::parse(text)
-        .expect("the text has links")
-        .1
-        .into_iter();
+    let entries = pasted::parse(text).expect("the text has links").into_iter();
     entries
         .map(|entry| class.open(entry).advance(|| true).expect("there was time"))
         .collect()

@@ -21,9 +21,8 @@ pub(crate) struct Entry {
     pub fragment: Option<String>,
 }
 
-/// Returns the cells of any header row, and an entry for each link and for each other line that is not
-/// blank. Fails if there is no link.
-pub(crate) fn parse(text: &str) -> Result<(Vec<String>, Vec<Entry>), String> {
+/// Returns an entry for each link, and for each other line that is not blank. Fails if there is no link.
+pub(crate) fn parse(text: &str) -> Result<Vec<Entry>, String> {
     if text.len() > TEXT_BYTES_MAX {
         return Err(format!(
             "The text has more than {} MiB. Paste only the links and the names.",
@@ -36,8 +35,7 @@ pub(crate) fn parse(text: &str) -> Result<(Vec<String>, Vec<Entry>), String> {
         .replace('\r', "\n");
     let mut rest = text.as_str();
     let mut entries = Vec::new();
-    let (mut links, mut link_column) = (0, None);
-    let (mut line, mut counted) = (1, 0);
+    let (mut links, mut line, mut counted) = (0, 1, 0);
     loop {
         rest = rest.trim_start_matches('\n');
         if rest.is_empty() {
@@ -47,12 +45,7 @@ pub(crate) fn parse(text: &str) -> Result<(Vec<String>, Vec<Entry>), String> {
         let mut fragments = Vec::new();
         let cells: Vec<_> = next_row(&mut rest)
             .iter()
-            .enumerate()
-            .map(|(column, cell)| {
-                let text = take_links(cell, &mut fragments);
-                link_column = link_column.or((!fragments.is_empty()).then_some(column));
-                text
-            })
+            .map(|cell| take_links(cell, &mut fragments))
             .collect();
         if fragments.is_empty() && cells.iter().all(String::is_empty) {
             continue;
@@ -89,29 +82,7 @@ pub(crate) fn parse(text: &str) -> Result<(Vec<String>, Vec<Entry>), String> {
                 .to_owned(),
         );
     }
-    let has_header = link_column.is_some_and(|column| is_header(&entries[0], column));
-    let header = if has_header {
-        entries.remove(0).cells
-    } else {
-        Vec::new()
-    };
-    Ok((header, entries))
-}
-
-/// A header has a title over the links, where a student who handed in nothing has an empty cell.
-fn is_header(first: &Entry, link_column: usize) -> bool {
-    let title = first
-        .cells
-        .get(link_column)
-        .map_or(String::new(), |cell| cell.to_lowercase());
-    // In a single column, it could as well be a student's name.
-    let is_title = first.cells.len() > 1
-        || ["link", "url", "solution"].contains(&title.trim_end_matches([':', 's']));
-    let is_data = first
-        .cells
-        .iter()
-        .any(|cell| cell.contains('@') || cell.contains("://"));
-    first.fragment.is_none() && title.contains(char::is_alphabetic) && is_title && !is_data
+    Ok(entries)
 }
 
 /// Takes a row off `text`. Its cells end at tabs, or else at semicolons or commas, and may be quoted.
@@ -196,21 +167,14 @@ mod tests {
     fn links_are_found_as_people_paste_them() {
         let text = "\u{feff}Name\tLink\r\n\r\n\"Li, Ada\",\"http://host/lab/#v3.AA\"\r\nBen <https://safe/?u=x%23v8.B-_&d=1>\r\
             v3.CC. [http://h/#v3.DD](http://h/#v3.DD)\n1,5;;Cy;\"one\t#v3.E\ntwo\t#v3.F\"\n\"Di\t#v3.G\nEd\t#v3.H";
-        let (header, entries) = parse(text).unwrap();
-        assert_eq!(header, ["Name", "Link"]);
-        for text in [
-            "Ada\t\nBen\t#v3.A",
-            "Ada\n#v3.A",
-            "ada@example.org,ill\nBen,#v3.A",
-        ] {
-            assert_eq!(parse(text).unwrap().1.len(), 2, "{text}");
-        }
+        let entries = parse(text).unwrap();
         let entries = entries
             .iter()
             .map(|it| (it.line, it.cells.join("|"), it.fragment.as_deref()));
         assert_eq!(
             Vec::from_iter(entries),
             [
+                (1, "Name|Link", None),
                 (3, "Li, Ada|", Some("v3.AA")),
                 (4, "Ben", Some("v8.B-_")),
                 (5, "", Some("v3.CC")),
@@ -223,7 +187,7 @@ mod tests {
             .map(|(line, cells, link)| (line, cells.to_owned(), link))
         );
         assert_eq!(
-            parse(&"#v3.AA\n".repeat(1_000)).map(|all| all.1.len()),
+            parse(&"#v3.AA\n".repeat(1_000)).map(|all| all.len()),
             Ok(1_000)
         );
         assert!(
