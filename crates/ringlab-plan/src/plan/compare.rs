@@ -173,7 +173,7 @@ impl Task<Comparison> for Comparing {
             return Ok(Step::Done(self.report(context, Vec::new())));
         } else {
             let curve = self.curve.get_or_insert_with(|| {
-                Curve::new(context, members(before, before), &self.sizes[0])
+                Curve::new(context, members(&self.after, before), &self.sizes[1])
             });
             return Ok(match curve.step()? {
                 Step::Working(done) => Step::Working(done.midpoint(1.0)),

@@ -146,7 +146,7 @@ impl Comparison {
             .filter(|point| point.virtual_nodes > today);
         let point = larger.find(|point| point.high <= SIMILAR_PEAK * peak)?;
         Some(format!(
-            "Or set {} virtual nodes, with which 95% of rings of today's nodes peak at {} or less.",
+            "Or set {} virtual nodes, with which 95% of rings peak at {} or less after the change.",
             point.virtual_nodes,
             factor(point.high)
         ))

@@ -39,7 +39,7 @@ fn each_algorithm_and_the_band_match_a_count() {
 
     let point = &report.curve[3];
     let ring = |ring| {
-        let nodes = (0..5).map(|node| Node::new(format!("ring-{ring}-node-{node}")));
+        let nodes = (0..6).map(|node| Node::new(format!("ring-{ring}-node-{node}")));
         Topology::with_virtual_nodes(point.virtual_nodes, nodes.collect()).unwrap()
     };
     let mut peaks: Vec<_> = (0..41)
