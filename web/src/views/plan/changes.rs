@@ -42,6 +42,12 @@ pub(super) fn ChangesCard(IdProps { id }: &IdProps) -> Html {
         counter.set(additions + 1);
         DraftAction::Stage(vec![Staged::Add(node.unwrap_or(&suggested).to_owned())])
     });
+    // The second click of a double click would find the field empty, and add the suggested node.
+    let onclick = |event: MouseEvent| {
+        if event.detail() > 1 {
+            event.prevent_default();
+        }
+    };
     let clear = html! {
         if !changes.is_empty() {
             <button class="link" onclick={on(&draft, |_| DraftAction::ClearChanges)}>{ "Clear all" }</button>
@@ -52,7 +58,7 @@ pub(super) fn ChangesCard(IdProps { id }: &IdProps) -> Html {
             <form class="plan-add" {onsubmit}>
                 <input ref={input} class="input" aria-label="Node to add" spellcheck="false" placeholder={results.outline.next_node.clone()}
                     value={(*typed).clone()} oninput={store(&typed)} />
-                <button class="button primary" {disabled}>{ format!("Add {}", results.outline.terms.node) }</button>
+                <button class="button primary" {disabled} {onclick}>{ format!("Add {}", results.outline.terms.node) }</button>
             </form>
             if !changes.is_empty() {
                 <ul class="plan-staged" aria-label="Staged changes">
