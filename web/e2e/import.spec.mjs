@@ -4,7 +4,7 @@ import { truncateSync, writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 
 import { expect, file, test } from './support/plan.mjs';
-import { expectWrong } from './support/test.mjs';
+import { expectAccessible, expectWrong } from './support/test.mjs';
 
 const UNCHANGED = 'Using 1,000 keys from the generator.';
 const rows = (length, row) => Array.from({ length }, (_, index) => row(index)).join('\n');
@@ -23,7 +23,7 @@ test('each format gives the same keys, and nothing is uploaded', async ({ page, 
   page.on('request', (request) => requests.add(`${request.method()} ${request.url().split('/').pop()}`));
   for (const [name, contents] of Object.entries({
     'header.csv': 'bytes,key,requests\n9,alpha,40\n1,"be,ta",2\n',
-    'bare.csv': 'alpha,40\r\nbeta,2',
+    'named.csv': 'user,hits\r\nalpha,40\r\nbeta,2',
     'excel.txt': Buffer.from('\ufeffkey\trequests\r\nalpha\t40\r\nbe ta\t2\r\n', 'utf16le'),
     'keys.jsonl': '{"key":"alpha","requests":40}\n{"key":"b","requests":2}\n',
     'lines.gz': gzipSync(rows(42, (index) => `key-${index % 2}`)),
@@ -57,13 +57,25 @@ test('an ambiguous file is previewed until the user settles it', { tag: '@long' 
   await expect(plan.keys.getByRole('alert')).toContainText('set the key column option');
   await plan.choose('Key column', 'right');
   await expect(plan.keys).toContainText('Using 2 keys from odd.csv');
+  await expect(plan.results).toContainText(/Keys: the column "right", such as "x".*Placement: /);
+});
+
+test('a first row that could be a header is asked about', { tag: '@long' }, async ({ plan }) => {
+  await plan.load(file('people.tsv', 'first\tcity\nAda\tRome\nBen\tOslo\n'));
+  await expect(plan.role('table', 'First rows of people.tsv')).toContainText('Oslo');
+  await expect(plan.keys).toContainText('No header, keys from column 2"city", "Rome", "Oslo"');
+  await expectAccessible(plan.page);
+  await plan.choose('Key column', 'column 2');
+  await expect(plan.keys.getByRole('alert')).toContainText('could be a header');
+  await plan.choose('Header', 'Yes');
+  await expect(plan.keys).toContainText('Using 2 keys from people.tsv');
 });
 
 test('lines that could be keys or columns offer both readings', { tag: '@long' }, async ({ plan }) => {
   await plan.field('Keys to load').fill('Order 1\nOrder 2\nOrder 3');
   for (const [reading, outcome] of [
     ['Each line is one key', 'Using 3 keys'],
-    ['A key, then its number of requests', '3 rows, 6 requests'],
+    ['Keys from column 1', '3 rows, 6 requests'],
   ]) {
     await plan.click('Load pasted keys');
     await expect(plan.keys.getByRole('alert')).toContainText('each line could be one key');
@@ -89,14 +101,14 @@ test('a doubtful decimal mark or space offers both readings', { tag: '@long' }, 
 test('a key that is not UTF-8 stops the load until an encoding is chosen', { tag: '@long' }, async ({ plan }) => {
   await plan.load(file('menu.csv', Buffer.from('key,hits\ntea,1\ncafé,2\n', 'latin1')));
   await expect(plan.keys.getByRole('alert')).toContainText('line 3: "caf\\xe9" is not UTF-8');
-  await plan.click('Read as Windows-1252');
+  await plan.click('Read as windows-1252');
   await expect(plan.keys).toContainText('Using 2 keys from menu.csv');
   await expect(plan.role('table', 'First rows of menu.csv')).toContainText('café');
-  await expect(plan.role('button', 'Read as Windows-1252')).toBeHidden();
+  await expect(plan.role('button', 'Read as windows-1252')).toBeHidden();
 });
 
 test('dropped keys reach the Cluster view, and the sample can be brought back', { tag: '@long' }, async ({ plan }) => {
-  await plan.drop(plan.results, 'alpha,7\nbeta,9\n');
+  await plan.drop(plan.results, 'key,hits\nalpha,7\nbeta,9\n');
   await expect(plan.keys).toContainText('2 keys from dropped.txt');
   await plan.role('link', 'Cluster').click();
   await expect(plan.role('table', 'First rows of dropped.txt')).toContainText('beta');

@@ -85,7 +85,7 @@ test('a link reads its key file as before, and says when keys differ', { tag: '@
   const rows = Array.from({ length: 300 }, (_, index) => `u${index},${index}@example.org,${(index * 7) % 40}`);
   const users = ['user_id,email,hits', ...rows].join('\n');
   await plan.open();
-  await plan.use(file('users.csv', users));
+  await plan.load(file('users.csv', users));
   await plan.choose('Key column', 'email');
   await plan.addNode('extra');
   await expect(plan.results).toContainText('@example.org');

@@ -11,14 +11,15 @@ mod spool;
 mod artifacts;
 mod reshard;
 mod present;
+mod questions;
 mod units;
 
-use std::path::Path;
+use std::ffi::OsString;
 use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
-use ringlab_plan::plan::{self, Measure, Options};
+use ringlab_plan::plan::{self, Locator, Measure, Options};
 
 use self::artifacts::Artifacts;
 use self::change::ChangeArgs;
@@ -26,6 +27,7 @@ use self::cluster::{Cluster, ClusterArgs};
 use self::keys::KeyArgs;
 use self::locate::Locate;
 use self::present::{Presentation, name_flag};
+use self::questions::Questions;
 use crate::output::Output;
 
 #[derive(Subcommand)]
@@ -71,9 +73,19 @@ pub(crate) trait Question: Args {
     /// Whether the answer covers every Kafka topic in the file, unless one is chosen.
     const COVERS_ALL_TOPICS: bool = false;
 
-    /// Returns the file of the topology to change to.
-    fn target(&self) -> Option<&Path> {
+    /// Returns the change that the question is about.
+    fn change(&self) -> Option<&ChangeArgs> {
         None
+    }
+
+    /// Returns the keys that are named on the command line.
+    fn keys(&self) -> &[OsString] {
+        &[]
+    }
+
+    /// Returns the placements under which those keys are looked up.
+    fn algorithms(&self) -> &[String] {
+        &[]
     }
 
     fn answer(self, common: &Common, cluster: &mut Cluster) -> Result<()>;
@@ -99,16 +111,45 @@ pub(crate) struct Common {
 
 impl<Q: Question> Invocation<Q> {
     fn run(self) -> ExitCode {
+        let (output, mut open) = (self.common.presentation.output, Questions::default());
+        let result = self.attempt(&mut open);
+        if open.is_empty() {
+            output.finish(result.map_err(name_flag))
+        } else {
+            open.ask(output)
+        }
+    }
+
+    /// Answers, or adds to `open` all that the inputs leave open.
+    fn attempt(self, open: &mut Questions) -> Result<()> {
         let Self { question, common } = self;
-        let result = common
-            .cluster
-            .open(&common.keys, question.target(), Q::COVERS_ALL_TOPICS)
-            .and_then(|mut cluster| {
-                cluster.keys.notes.extend(common.presentation.unused());
-                question.answer(&common, &mut cluster)?;
-                common.keys.check_complete(&cluster.keys)
-            });
-        common.presentation.output.finish(result.map_err(name_flag))
+        let target = question.change().and_then(|change| change.to.as_deref());
+        let mut cluster =
+            (common.cluster).open(&common.keys, target, Q::COVERS_ALL_TOPICS, open)?;
+        cluster.keys.notes.extend(common.presentation.unused());
+        if let Some(change) = question.change() {
+            change.find_incomplete(&cluster.topology, open);
+        }
+        let mut locator = Locator::new(&cluster.topology, question.algorithms());
+        if let Ok(locator) = &mut locator {
+            (question.keys().iter()).for_each(|key| locator.count(key.as_encoded_bytes(), 1));
+        }
+        let mut failure = None;
+        if open.is_empty() {
+            match question.answer(&common, &mut cluster) {
+                Ok(()) => return common.keys.check_complete(&cluster.keys),
+                Err(error) if Questions::default().add_error(&error) => failure = Some(error),
+                Err(error) => return Err(error),
+            }
+        }
+        if let Ok(locator) = locator {
+            cluster.keys.survey(locator, open);
+        }
+        // The survey sees only the first rows, but it has their readings.
+        if let Some(error) = failure {
+            open.add_error(&error);
+        }
+        Ok(())
     }
 }
 
@@ -133,8 +174,8 @@ pub(crate) struct Plan {
 }
 
 impl Question for Plan {
-    fn target(&self) -> Option<&Path> {
-        self.change.to.as_deref()
+    fn change(&self) -> Option<&ChangeArgs> {
+        Some(&self.change)
     }
 
     fn answer(self, common: &Common, cluster: &mut Cluster) -> Result<()> {
@@ -242,8 +283,8 @@ pub(crate) struct Compare {
 }
 
 impl Question for Compare {
-    fn target(&self) -> Option<&Path> {
-        self.change.to.as_deref()
+    fn change(&self) -> Option<&ChangeArgs> {
+        Some(&self.change)
     }
 
     fn answer(self, common: &Common, cluster: &mut Cluster) -> Result<()> {

@@ -55,6 +55,8 @@ fn topology(bytes: &[u8], sources: &[Source]) {
         if let Ok(contents) = Topology::inspect(bytes, options.system) {
             options.replicas = contents.needs_replicas.then_some(2);
             options.simple_strategy = contents.needs_replicas;
+            options.haproxy_version = "3.0.11".parse().ok().filter(|_| system == Source::Haproxy);
+            options.topology_header = contents.may_have_header.then_some(true);
             options.pool = contents
                 .pools
                 .into_iter()

@@ -2,15 +2,16 @@
 
 pub(super) mod composite;
 pub(super) mod floats;
+pub(super) mod header;
 mod names;
 
 pub(super) use self::names::STANDARD_NAMES;
-use ringlab_plan::placement::topology::LogField;
+use ringlab_plan::placement::topology::{KeyKind, LogField};
 
 use super::number::{self, is_number};
 use super::options::needs;
 use super::report::excerpt;
-use super::split::Sample;
+use super::split::{Sample, logs};
 use super::{Column, Options, ReadError, Report, Role, Syntax, charset};
 
 const PREVIEW_ROWS: usize = 5;
@@ -34,6 +35,8 @@ pub(crate) struct Mapping {
     pub(super) trims_keys: bool,
     /// Whether the options confirm keys that look like floats.
     pub(super) keeps_floats: bool,
+    /// Whether the key column has HTTP request lines, whose URIs are the keys.
+    pub(super) has_requests: bool,
 }
 
 impl Mapping {
@@ -68,14 +71,15 @@ pub(super) fn map(
             "The option header has no effect, because the format {syntax} has none."
         ));
     }
-    let has_header = !sample.rows.is_empty()
-        && sample.names.is_none()
-        && options
-            .header
-            .unwrap_or_else(|| has_header(&sample.rows, syntax, options));
-    let (header, rows) = sample.rows.split_at(has_header.into());
+    let has_header = match options.header {
+        _ if sample.rows.is_empty() || sample.names.is_some() => Some(false),
+        None if syntax == Syntax::Table => Some(true),
+        None => header::is_header(&sample.rows, options),
+        given => given,
+    };
+    let (header, rows) = sample.rows.split_at((has_header == Some(true)).into());
     let mut columns = Columns::new(header.first().or(sample.names.as_ref()), rows);
-    report.header_line = sample.first_line.filter(|_| has_header);
+    report.header_line = sample.first_line.filter(|_| has_header == Some(true));
     report.columns = columns
         .names
         .iter()
@@ -89,6 +93,11 @@ pub(super) fn map(
         .take(PREVIEW_ROWS)
         .map(|row| row.iter().map(|field| excerpt(field.as_bytes())).collect())
         .collect();
+    if has_header.is_none() {
+        let first = excerpt(rows[0].join(", ").as_bytes());
+        let message = format!("the first row, {first:?}, could be a header or hold a key");
+        return Err(needs("header", message));
+    }
 
     let (key_column, key_rest) = match columns.composite(syntax, options)?.as_deref() {
         Some([first, rest @ ..]) => (Some((first + 1).to_string()), rest.to_vec()),
@@ -101,15 +110,14 @@ pub(super) fn map(
     let has_partitions = syntax == Syntax::KafkaConsole
         || options.has_records() && !matches!(syntax, Syntax::Json | Syntax::JsonLines);
     let partition = columns.free().find(|&column| {
-        let is_chosen = Role::ALL.iter().any(|&role| {
-            options
-                .column(role)
-                .is_some_and(|choice| columns.find(role, choice) == Ok(Some(column)))
-        });
+        let mut choices = Role::ALL.iter().filter_map(|&role| options.column(role));
+        let is_chosen = choices.any(|choice| columns.find(Role::Key, choice) == Ok(Some(column)));
         has_partitions && !is_chosen && columns.names[column].eq_ignore_ascii_case("partition")
     });
     columns.taken.extend(key_rest.iter().chain(&partition));
-    let [key, requests, bytes] = columns.assign(options)?;
+    let [key, requests, bytes] = columns
+        .assign(options)
+        .inspect_err(|error| report.answers = columns.answers(error, options))?;
     let key = key.ok_or_else(|| needs("keyColumn", "the keys need a column"))?;
     let binary_keys = columns.values(key).filter(|key| key.contains('\0')).count();
     if syntax == Syntax::KafkaConsole && partition.is_none() && 2 * binary_keys > rows.len() {
@@ -119,6 +127,14 @@ pub(super) fn map(
         row.get(key)
             .is_none_or(|field| field.trim_matches(' ') != field)
     };
+    let hashed = options.hashed.as_ref();
+    let hashes_uris = hashed.is_none_or(|it| it.field == LogField::Uri && !options.has_records());
+    let is_request = |value: &&str| logs::target(value.as_bytes()).is_some();
+    let has_requests =
+        hashes_uris && 2 * columns.values(key).filter(is_request).count() > rows.len();
+    if has_requests {
+        report.note("The key column has HTTP request lines, so the keys are their URIs.");
+    }
     let mapping = Mapping {
         syntax,
         header: header.concat(),
@@ -137,6 +153,7 @@ pub(super) fn map(
         trims_keys: syntax.delimiter().is_some()
             && 2 * sample.rows.iter().filter(|row| is_padded(row)).count() > sample.rows.len(),
         keeps_floats,
+        has_requests,
     };
     columns.describe(&mapping, options, report);
     if !keeps_floats {
@@ -151,50 +168,6 @@ pub(super) fn map(
     Ok(mapping)
 }
 
-fn has_header(rows: &[Vec<String>], syntax: Syntax, options: &Options) -> bool {
-    let first = || rows[0].iter().map(|name| name.trim());
-    let is_chosen = |name: &str| {
-        Role::ALL.iter().any(|&role| {
-            options
-                .column(role)
-                .is_some_and(|chosen| chosen.eq_ignore_ascii_case(name))
-        })
-    };
-    let is_known = |name: &str| Role::ALL.iter().any(|role| role.rank(name).is_some());
-    let body = Columns::new(None, &rows[1..]);
-    let is_placeholder = |name: &str| number::is_placeholder(name.as_bytes());
-    if first().any(is_number) || first().any(is_placeholder) && !first().any(is_known) {
-        false
-    } else if syntax == Syntax::Table || first().any(is_chosen) {
-        true
-    } else if first().filter(|name| !name.is_empty()).count() == 1 {
-        is_lone_header(rows.iter().map(|row| {
-            row.iter()
-                .map(|field| field.trim())
-                .find(|field| !field.is_empty())
-                .unwrap_or_default()
-        }))
-    } else {
-        first().any(is_known)
-            || (0..)
-                .zip(first())
-                .any(|(column, name)| !name.is_empty() && body.is_numeric(column))
-    }
-}
-
-/// Returns whether the first of a single column's values is its name.
-pub(super) fn is_lone_header<'a>(values: impl Iterator<Item = &'a str>) -> bool {
-    let mut ranks = values.map(|value| {
-        Role::Key
-            .rank(value)
-            .filter(|_| !value.contains([',', ';', '\t', '|', '.', '-']))
-    });
-    match ranks.next().flatten() {
-        Some(0) => true,
-        first => first.is_some() && ranks.take(5).all(|rank| rank.is_none()),
-    }
-}
-
 impl<'a> Columns<'a> {
     fn new(names: Option<&Vec<String>>, rows: &'a [Vec<String>]) -> Self {
         let name = |(number, name): (usize, &String)| match name.trim().trim_matches('"') {
@@ -202,14 +175,8 @@ impl<'a> Columns<'a> {
             _ => format!("column {number}"),
         };
         // A list may give counts only for some of its keys.
-        let has_counts = |row: &&Vec<String>| {
-            (2..=Role::ALL.len()).contains(&row.len())
-                && row[1..].iter().all(|it| number::is_number(it))
-        };
-        let model = match rows.first() {
-            Some(first) if first.len() == 1 => rows.iter().find(has_counts).or(Some(first)),
-            first => first,
-        };
+        let is_wider = |row: &&Vec<String>| row.len() > 1;
+        let model = rows.iter().find(is_wider).or(rows.first());
         let all = (1..)
             .zip(names.or(model).into_iter().flatten())
             .map(name)
@@ -228,22 +195,13 @@ impl<'a> Columns<'a> {
         syntax: Syntax,
         options: &Options,
     ) -> Result<Option<String>, ReadError> {
-        const CLIENT: [&str; 5] = [
-            "client",
-            "client_ip",
-            "remote_addr",
-            "src",
-            "downstream_remote_address",
-        ];
+        let is_log = matches!(syntax, Syntax::AccessLog | Syntax::TcpLog);
         match (&options.key_column, &options.hashed) {
-            (None, Some(hashed)) if hashed.field == LogField::Client => Ok(self
-                .names
-                .iter()
-                .find(|name| CLIENT.contains(&name.to_lowercase().as_str()))
-                .cloned()),
+            (None, Some(hashed)) if is_log && hashed.field == LogField::Client => {
+                Ok(Some("client".to_owned()))
+            }
             (None, Some(hashed))
-                if syntax == Syntax::TcpLog
-                    || hashed.field == LogField::Missing && syntax == Syntax::AccessLog =>
+                if syntax == Syntax::TcpLog || is_log && hashed.field == LogField::Missing =>
             {
                 Err(needs(
                     "keyColumn",
@@ -254,6 +212,7 @@ impl<'a> Columns<'a> {
                     ),
                 ))
             }
+            (None, _) if syntax == Syntax::AccessLog => Ok(Some("uri".to_owned())),
             (chosen, _) => Ok(chosen.clone()),
         }
     }
@@ -265,7 +224,7 @@ impl<'a> Columns<'a> {
         for role in roles {
             columns[role as usize] = match options.column(role) {
                 Some(choice) => self.find(role, choice)?,
-                None if role == Role::Key => Some(self.guess_key()?),
+                None if role == Role::Key => Some(self.only_key()?),
                 None if self.is_named => self.by_name(role)?,
                 None => self.by_position(role, options)?,
             };
@@ -291,49 +250,73 @@ impl<'a> Columns<'a> {
         }
     }
 
-    fn guess_key(&self) -> Result<usize, ReadError> {
-        let texts: Vec<_> = self
-            .free()
-            .filter(|&column| !self.is_numeric(column) && self.values(column).next().is_some())
-            .collect();
-        let first = self.free().next().unwrap_or(0);
-        let key = match (self.by_name(Role::Key)?, texts.as_slice()) {
-            _ if self.free().count() <= 1 => Some(first),
-            // A numeric `id` beside text may be only a row number.
-            (Some(column), [_, ..])
-                if self.names[column].eq_ignore_ascii_case("id") && self.is_numeric(column) =>
-            {
-                None
-            }
-            (Some(column), _) => Some(column),
-            (None, &[only]) if self.is_named => Some(only),
-            (None, _) if self.is_named || self.names.len() > Role::ALL.len() => None,
-            (None, &[only]) => Some(only),
-            (None, _) => self
-                .free()
-                .skip(1)
-                .all(|column| self.could_count(column))
-                .then_some(first),
-        };
-        key.ok_or_else(|| self.ambiguous(Role::Key, self.free()))
+    /// Returns the columns named `key`, or else all that have values other than requests and sizes.
+    fn key_candidates(&self) -> Vec<usize> {
+        let is_key = |&column: &usize| Role::Key.is_named(&self.names[column]);
+        let is_amount =
+            |column: usize| names::is_amount(&self.names[column]) && self.could_count(column);
+        let is_open = |&column: &usize| self.values(column).next().is_some() && !is_amount(column);
+        match Vec::from_iter(self.free().filter(is_key)) {
+            named if named.is_empty() => self.free().filter(is_open).collect(),
+            named => named,
+        }
+    }
+
+    fn only_key(&self) -> Result<usize, ReadError> {
+        match self.key_candidates()[..] {
+            [only] => Ok(only),
+            [] if self.free().count() <= 1 => Ok(self.free().next().unwrap_or(0)),
+            [] => Err(self.ambiguous(Role::Key, self.free())),
+            ref several => Err(self.ambiguous(Role::Key, several.iter().copied())),
+        }
     }
 
     fn by_name(&self, role: Role) -> Result<Option<usize>, ReadError> {
-        let rank = |column: usize| {
-            role.rank(&self.names[column])
-                .filter(|&rank| rank == 0 || role == Role::Key || self.could_count(column))
+        let exact = self.free().find(|&it| role.is_named(&self.names[it]));
+        let fits = |&column: &usize| {
+            let name = &self.names[column];
+            let has_unit = role == Role::Bytes && names::unit(name).is_some();
+            (role.is_mentioned(name) || has_unit) && self.is_numeric(column)
         };
-        let Some(best) = self.free().filter_map(rank).min() else {
-            return Ok(None);
-        };
-        let candidates: Vec<_> = self
-            .free()
-            .filter(|&column| rank(column) == Some(best))
-            .collect();
-        if best > 0 && candidates.len() > 1 {
-            return Err(self.ambiguous(role, candidates));
+        match Vec::from_iter(self.free().filter(fits)) {
+            several if exact.is_none() && several.len() > 1 => Err(self.ambiguous(role, several)),
+            others => Ok(exact.or(others.first().copied())),
         }
-        Ok(Some(candidates[0]))
+    }
+
+    /// Returns the choices of column that could settle `error`.
+    fn answers(&self, error: &ReadError, options: &Options) -> Vec<Vec<(&'static str, String)>> {
+        let &ReadError::Option { option, .. } = error else {
+            return Vec::new();
+        };
+        let label = |column: usize| match &self.names[column] {
+            name if self.is_named && self.find(Role::Key, name) == Ok(Some(column)) => name.clone(),
+            _ => (column + 1).to_string(),
+        };
+        let numeric = || self.free().filter(|&column| self.is_numeric(column));
+        if option != Role::Key.option() {
+            let choices = numeric().map(label).chain(["none".to_owned()]);
+            return choices.map(|choice| vec![(option, choice)]).collect();
+        }
+        let keys = self.key_candidates();
+        let mut answers = Vec::from_iter(keys.iter().map(|&key| vec![(option, label(key))]));
+        match (options.kind(), &keys[..]) {
+            // cqlsh prints a partition key's columns first.
+            (KeyKind::Composite(key_type), _) if keys.len() > key_type.width() => {
+                let leading = Vec::from_iter(keys[..key_type.width()].iter().copied().map(label));
+                answers.insert(0, vec![(option, leading.join(","))]);
+            }
+            (_, &[key, count])
+                if self.is_named
+                    && self.is_numeric(count)
+                    && self.by_name(Role::Requests) == Ok(None) =>
+            {
+                let requests = (Role::Requests.option(), label(count));
+                answers.insert(0, vec![(option, label(key)), requests]);
+            }
+            _ => {}
+        }
+        answers
     }
 
     /// Without a header, the two columns besides the key are the requests and the bytes.
@@ -380,15 +363,9 @@ impl<'a> Columns<'a> {
                 .zip(parse(value, Some(usual)))
                 .is_some_and(|(grouped, fraction)| grouped != fraction)
         };
-        let is_fraction =
-            |value: &str| parse(value, None).is_none() && parse(value, Some(usual)).is_some();
         let is_json = matches!(syntax, Syntax::Json | Syntax::JsonLines);
         match self.values(column).find(is_doubtful) {
-            Some(value)
-                if is_json
-                    || self.values(column).all(|value| is_doubtful(&value))
-                    || self.values(column).any(is_fraction) =>
-            {
+            Some(value) if is_json || self.values(column).all(|value| is_doubtful(&value)) => {
                 Err(needs(
                     "decimal",
                     format!("{value:?} could be a fraction, or have a thousands separator"),
@@ -406,9 +383,7 @@ impl<'a> Columns<'a> {
                 .or(mapping.key_rest.contains(&index).then_some(Role::Key))
                 .or((mapping.partition == Some(index)).then_some(Role::Partition));
         }
-        let unused = self.list(self.free().filter(|&column| {
-            self.is_numeric(column) && !names::is_unrelated(&self.names[column])
-        }));
+        let unused = self.list(self.free().filter(|&column| self.is_numeric(column)));
         if !unused.is_empty() && mapping.requests.is_none() && options.requests_column.is_none() {
             report.note(format!("The numbers in {unused} are not used. If they are requests or bytes, set that column."));
         }

@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 use ringlab_plan::placement::topology::KeyKind;
 use serde::de::IgnoredAny;
 
-use super::number::{is_number, is_placeholder};
+use super::columns::header;
+use super::number::is_number;
 use super::options::needs;
 use super::split::{json, kafka, logs, redis, text};
 use super::{Options, ReadError, Report, Role, Syntax, noise};
@@ -59,7 +60,7 @@ pub(super) fn body<'a>(
     let mut start = if is_literal {
         options.skip_lines.unwrap_or(0) as usize
     } else {
-        preamble(&lines)
+        preamble(&lines, options)
     };
     if start > 0 && start >= lines.len() {
         return Err(needs(
@@ -80,10 +81,10 @@ pub(super) fn body<'a>(
     let syntax = match options.format.or(declared) {
         Some(syntax) => syntax,
         None => syntax(from(start), &sample, options)
-            .inspect_err(|error| report.possible_columns = possible_columns(error, &sample))?,
+            .inspect_err(|error| report.answers = answers(error, &sample))?,
     };
     if !is_literal && options.header != Some(false) {
-        start += header_index(&lines[start..], syntax).unwrap_or(0);
+        start += header_index(&lines[start..], syntax, options).unwrap_or(0);
     }
     for (number, line) in (1..)
         .zip(&lines[..start])
@@ -96,17 +97,11 @@ pub(super) fn body<'a>(
             "which precedes the data",
         );
     }
-    if options.has_records() || syntax == Syntax::KafkaConsole {
-        report
-            .notes
-            .extend(records::caveat(syntax, from(start), &sample, options));
-    } else if syntax == Syntax::Lines
-        && options.format.is_none()
-        && sample
-            .iter()
-            .any(|line| line.contains([',', ';', '\t', ' ']))
-    {
-        report.note("Each whole line is a key, including its commas and spaces. If there are columns, set the format.");
+    if syntax == Syntax::KafkaConsole && kafka::Layout::of(from(start)).has_one_field() {
+        report.note(
+            "Each record has one field, which is taken as its key. If that is its value, dump the \
+             topic again with print.key=true.",
+        );
     }
     report.format = Some(syntax);
     Ok(Body {
@@ -119,13 +114,13 @@ pub(super) fn body<'a>(
 }
 
 /// Counts the comments, warnings and commands at the start.
-fn preamble(lines: &[&str]) -> usize {
+fn preamble(lines: &[&str], options: &Options) -> usize {
     let is_skipped = |index: usize| {
         let line = lines[index];
         let is_header = line.starts_with('#')
             && DELIMITED
                 .iter()
-                .any(|&syntax| is_header(&lines[index..], syntax, true));
+                .any(|&syntax| is_named_header(&lines[index..], syntax, options));
         line.is_empty()
             || line.trim_start_matches('"').starts_with("sep=")
             || (noise::is_preamble(line) && !is_header)
@@ -148,18 +143,11 @@ fn declared_separator(line: &[u8]) -> Option<Syntax> {
 }
 
 fn syntax(head: &[u8], lines: &[&str], options: &Options) -> Result<Syntax, ReadError> {
-    let Some(first) = lines.first() else {
+    if lines.is_empty() {
         return Ok(Syntax::Lines);
-    };
+    }
     let layout = kafka::Layout::of(head);
-    let has_json_values = layout.guessed_separator().is_some()
-        && options.header != Some(true)
-        && options.key_column.as_deref() != Some("line");
-    if options.has_records() && has_json_values && records::share_one_prefix(lines) {
-        return Err(ambiguous(Syntax::KafkaConsole));
-    } else if layout.is_evident() && layout.has_tabs()
-        || options.has_records() && (layout.is_evident() || has_json_values)
-    {
+    if layout.is_evident() && layout.has_tabs() {
         return Ok(Syntax::KafkaConsole);
     } else if options.has_records()
         && let Some(syntax) = records::syntax(head, lines, options)?
@@ -180,59 +168,63 @@ fn syntax(head: &[u8], lines: &[&str], options: &Options) -> Result<Syntax, Read
     }
     let headers = DELIMITED
         .into_iter()
-        .filter_map(|syntax| Some((header_index(lines, syntax)?, syntax)));
+        .filter_map(|syntax| Some((header_index(lines, syntax, options)?, syntax)));
     if let Some((_, syntax)) = headers.min_by_key(|&(index, _)| index) {
         return Ok(syntax);
     }
-    if super::columns::is_lone_header(lines.iter().map(|line| line.trim_matches('"'))) {
-        return Ok(Syntax::Csv);
-    }
-    if lines
-        .iter()
-        .all(|line| serde_json::from_str::<String>(line).is_ok())
-    {
-        return Ok(Syntax::JsonLines);
-    }
-    let has_columns = options.header == Some(true)
-        || options.has_records() && options.requests_column.is_some()
-        || options
-            .key_column
-            .as_ref()
-            .is_some_and(|name| name != "line");
-    for syntax in DELIMITED {
-        if is_delimited(lines, syntax, has_columns)? {
-            return Ok(syntax);
-        }
-    }
-    Ok(if first.starts_with('"') {
-        Syntax::Csv
-    } else if is_spaced(lines, has_columns)? {
-        Syntax::Spaces
-    } else if options.header == Some(true) {
-        Syntax::Csv
+    let is_string = |line: &&str| serde_json::from_str::<String>(line).is_ok();
+    if is_header(lines, Syntax::Spaces, options) {
+        Ok(Syntax::Spaces)
+    } else if has_heading(lines, options) == Some(false) && lines.iter().all(is_string) {
+        Ok(Syntax::JsonLines)
     } else {
-        whole_lines(lines, options)?
-    })
+        without_header(lines, options)
+    }
 }
 
-/// Takes each line for a key, unless most of them could as well be columns of text, or some of them a
-/// key and its count.
-fn whole_lines(lines: &[&str], options: &Options) -> Result<Syntax, ReadError> {
-    let is_chosen = options.key_column.as_deref() == Some("line");
-    let splits = |&syntax: &Syntax| mostly(lines, |line| fields(line, syntax).len() > 1);
-    let text_columns = [Syntax::SemicolonCsv, Syntax::Csv, Syntax::Spaces];
-    let counted = [
-        Syntax::Tsv,
-        Syntax::SemicolonCsv,
-        Syntax::Csv,
-        Syntax::Spaces,
-    ];
-    match (text_columns.into_iter().find(splits))
-        .or_else(|| counted.into_iter().find(|&it| some_have_counts(lines, it)))
-    {
-        Some(syntax) if !is_chosen => Err(ambiguous(syntax)),
+/// Tells a list of keys from a table without an evident header. Only an option or tabs decide that
+/// lines are split.
+fn without_header(lines: &[&str], options: &Options) -> Result<Syntax, ReadError> {
+    let key_column = options.key_column.as_deref();
+    let heading = options.header.or_else(|| has_heading(lines, options));
+    let splits = |syntax: &Syntax| {
+        (heading != Some(true) || fields(lines[0], *syntax).len() > 1)
+            && (mostly(lines, |line| fields(line, *syntax).len() > 1)
+                || some_have_counts(lines, *syntax))
+    };
+    let has_numbers = |&syntax: &Syntax| {
+        lines
+            .iter()
+            .flat_map(|it| fields(it, syntax))
+            .any(is_number)
+    };
+    let delimited = DELIMITED.into_iter().filter(splits);
+    let split = delimited.min_by_key(|syntax| !has_numbers(syntax));
+    let split = split.or(Some(Syntax::Spaces).filter(splits));
+    let has_columns =
+        heading == Some(true) || options.requests_column.is_some() || key_column.is_some();
+    match split {
+        _ if key_column == Some("line") && heading != Some(true) => Ok(Syntax::Lines),
+        Some(Syntax::Tsv) if mostly(lines, |line| line.contains('\t')) => Ok(Syntax::Tsv),
+        Some(syntax) if has_columns => Ok(syntax),
+        // Quotes around the lines show that their spaces separate nothing.
+        Some(syntax) if syntax != Syntax::Spaces || !lines[0].starts_with('"') => {
+            Err(ambiguous(syntax))
+        }
+        // The quotes of a Kafka key are part of it.
+        _ if heading != Some(false) || lines[0].starts_with('"') && !options.has_records() => {
+            Ok(Syntax::Csv)
+        }
         _ => Ok(Syntax::Lines),
     }
+}
+
+/// Returns whether the first line is the heading of a single column, or `None` if it may be.
+fn has_heading(lines: &[&str], options: &Options) -> Option<bool> {
+    header::is_header(
+        &Vec::from_iter(lines.iter().map(|line| vec![line])),
+        options,
+    )
 }
 
 /// Returns whether some line looks like a key and its numbers. `tile:12,654` does so only among keys
@@ -290,6 +282,7 @@ fn tool_syntax(head: &[u8], lines: &[&str]) -> Result<Option<Syntax>, ReadError>
         line.contains("\\x") && redis::strings(line).is_some_and(|strings| strings.len() == 1)
     };
     let is_counted = |line: &str| matches!(text::counted(line.as_bytes()).collect::<Vec<_>>()[..], [count, _] if count.iter().all(u8::is_ascii_digit));
+    let is_request = |line: &str| logs::request(line.as_bytes()).is_some();
     let rule = lines
         .iter()
         .take(TITLE_LINES_MAX)
@@ -329,7 +322,11 @@ fn tool_syntax(head: &[u8], lines: &[&str]) -> Result<Option<Syntax>, ReadError>
             } else {
                 Syntax::Table
             }
-        } else if mostly(lines, |line| logs::request(line.as_bytes()).is_some()) {
+        } else if lines.iter().any(|line| is_request(line))
+            && mostly(lines, |line| {
+                is_request(line) || logs::is_unserved(line.as_bytes())
+            })
+        {
             Syntax::AccessLog
         } else if mostly(lines, |line| logs::connection(line.as_bytes()).is_some()) {
             Syntax::TcpLog
@@ -341,8 +338,8 @@ fn tool_syntax(head: &[u8], lines: &[&str]) -> Result<Option<Syntax>, ReadError>
     ))
 }
 
-/// Finds the header among the first lines, preferring one that numbers follow.
-fn header_index(lines: &[&str], syntax: Syntax) -> Option<usize> {
+/// Finds an evident header among the first lines.
+fn header_index(lines: &[&str], syntax: Syntax, options: &Options) -> Option<usize> {
     if syntax == Syntax::Table {
         let rule = lines
             .iter()
@@ -356,84 +353,49 @@ fn header_index(lines: &[&str], syntax: Syntax) -> Option<usize> {
         });
     }
     syntax.delimiter()?;
+    let is_title = |line: &&str| filled(line, syntax) < 2;
     let candidates = || 0..lines.len().min(TITLE_LINES_MAX);
-    [true, false].into_iter().find_map(|needs_numbers| {
-        candidates().find(|&index| is_header(&lines[index..], syntax, needs_numbers))
-    })
+    // Other lines above it could be rows.
+    let below_titles = candidates().find(|&index| !is_title(&lines[index]));
+    (candidates().find(|&index| is_named_header(&lines[index..], syntax, options)))
+        .or(below_titles.filter(|&index| is_header(&lines[index..], syntax, options)))
 }
 
-/// Returns whether the first line has a known column name, no number, and rows of its own shape.
-fn is_header(lines: &[&str], syntax: Syntax, needs_numbers: bool) -> bool {
-    let names = fields(lines[0], syntax);
-    let next = lines[1..]
-        .iter()
-        .find(|line| !line.is_empty())
-        .map(|line| fields(line, syntax));
-    let is_amount = |field: &str| is_number(field) || is_placeholder(field.as_bytes());
-    let fits = match next {
-        Some(row) => {
-            row.len() > 1
-                && (!needs_numbers || (row.len() == names.len() && row.into_iter().any(is_amount)))
-        }
-        None => !needs_numbers,
+/// Returns whether the first line is evidently the header of several columns.
+fn is_header(lines: &[&str], syntax: Syntax, options: &Options) -> bool {
+    let rows = lines.iter().filter(|line| !line.is_empty());
+    let rows = Vec::from_iter(rows.take(SAMPLE_LINES).map(|line| fields(line, syntax)));
+    if filled(lines[0], syntax) < 2 {
+        return false;
+    }
+    let is_table = 2 * rows.iter().filter(|row| row.len() > 1).count() > rows.len() + 1;
+    let is_evident = header::is_header(&rows, options) == Some(true);
+    if syntax == Syntax::Spaces {
+        // Many keys are several words, so these need numbers below them.
+        let is_counted = |row: &Vec<&str>| {
+            row.len() == rows[0].len() && row.iter().any(|field| is_number(field))
+        };
+        return is_evident && is_table && rows.get(1).is_some_and(is_counted);
+    }
+    is_table && options.header.unwrap_or(is_evident)
+        || is_evident
+            && rows[0]
+                .iter()
+                .any(|name| header::is_expected(name, options))
+}
+
+/// Like [`is_header`], for a line that also has a standard or a chosen column name.
+fn is_named_header(lines: &[&str], syntax: Syntax, options: &Options) -> bool {
+    let is_known = |name: &&str| {
+        header::is_expected(name, options) || Role::ALL.iter().any(|role| role.is_named(name))
     };
-    let named = names.iter().filter(|name| !name.is_empty());
-    (fits || (!needs_numbers && names.contains(&"key")))
-        && named.count() > 1
-        && !names.iter().any(|name| is_number(name))
-        && names
-            .iter()
-            .any(|name| Role::ALL.iter().any(|role| role.rank(name).is_some()))
+    let names = fields(lines[0].trim_start_matches('#'), syntax);
+    names.iter().any(is_known) && is_header(lines, syntax, options)
 }
 
-/// Returns whether lines without a header are columns, as opposed to keys that contain the delimiter.
-fn is_delimited(lines: &[&str], syntax: Syntax, has_columns: bool) -> Result<bool, ReadError> {
-    let rows: Vec<_> = lines
-        .iter()
-        .map(|line| fields(line, syntax))
-        .filter(|row| row.len() > 1)
-        .collect();
-    let has_numbers = rows
-        .iter()
-        .flatten()
-        .any(|field| is_number(field.trim_start_matches('-')));
-    let is_expected = has_columns || syntax == Syntax::Tsv;
-    if !(has_numbers || is_expected) || 2 * rows.len() < lines.len() {
-        return Ok(false);
-    }
-    let is_within_number = |row: &Vec<&str>| row[0].ends_with(|char: char| char.is_ascii_digit());
-    let is_doubtful = syntax == Syntax::Pipes
-        || (lines.len() - rows.len() > lines.len() / 10 + 1 && rows.iter().all(is_within_number));
-    if is_doubtful && !is_expected {
-        Err(ambiguous(syntax))
-    } else {
-        Ok(true)
-    }
-}
-
-/// Returns whether the lines are a key and numbers, as opposed to keys such as `order 12`.
-fn is_spaced(lines: &[&str], has_columns: bool) -> Result<bool, ReadError> {
-    let has_number = |line: &str| {
-        let words = fields(line, Syntax::Spaces);
-        words.len() > 1 && (has_columns || words.into_iter().any(is_number))
-    };
-    if is_header(lines, Syntax::Spaces, true) {
-        return Ok(true);
-    } else if !mostly(lines, has_number) {
-        return Ok(false);
-    }
-    let texts: Vec<_> = lines
-        .iter()
-        .flat_map(|line| line.split_whitespace())
-        .filter(|word| !is_number(word))
-        .collect();
-    let is_one_key_a_line =
-        texts.len() == lines.len() && BTreeSet::from_iter(texts).len() == lines.len();
-    if has_columns || is_one_key_a_line {
-        Ok(true)
-    } else {
-        Err(ambiguous(Syntax::Spaces))
-    }
+fn filled(line: &str, syntax: Syntax) -> usize {
+    let fields = fields(line, syntax);
+    fields.iter().filter(|field| !field.is_empty()).count()
 }
 
 fn ambiguous(syntax: Syntax) -> ReadError {
@@ -443,13 +405,16 @@ fn ambiguous(syntax: Syntax) -> ReadError {
     )
 }
 
-/// Returns [`Report::possible_columns`], if `error` is about them.
-fn possible_columns(error: &ReadError, lines: &[&str]) -> Option<(Syntax, Vec<String>)> {
-    let mut formats = Syntax::ALL.iter().copied();
-    let syntax = formats.find(|&syntax| *error == ambiguous(syntax))?;
-    let rows = || lines.iter().map(|line| fields(line, syntax));
-    let columns = rows().find(|row| row.len() > 1).or_else(|| rows().next())?;
-    Some((syntax, columns.into_iter().map(str::to_owned).collect()))
+/// Returns the options that could settle `error`, if it is [`ambiguous`].
+fn answers(error: &ReadError, lines: &[&str]) -> Vec<Vec<(&'static str, String)>> {
+    let Some(&syntax) = Syntax::ALL.iter().find(|&&it| *error == ambiguous(it)) else {
+        return Vec::new();
+    };
+    let format = |syntax: Syntax| vec![("format", syntax.to_string())];
+    let heading = header::is_words(lines[0]) && filled(lines[0], syntax) == 1;
+    let heading = heading.then(|| vec![("header", true.to_string())]);
+    let formats = [Syntax::Lines, syntax].map(format);
+    formats.into_iter().chain(heading).collect()
 }
 
 fn mostly(lines: &[&str], test: impl Fn(&str) -> bool) -> bool {

@@ -1,7 +1,8 @@
 //! Streams the rows of a key file: decode, detect the format, map the columns, read the rows.
 //!
-//! Every guess is made from the first 64 KiB, shown in the [`Report`], and overridden by an
-//! option. Memory is bounded, and the result does not depend on how the input is chunked.
+//! The first 64 KiB decide how the file is read, and the [`Report`] says how that was. If they allow
+//! several readings, the reader fails, and [lists](Reader::readings) the options of each. Memory is
+//! bounded, and the result does not depend on how the input is chunked.
 //! `docs/reference/topologies.md` lists the formats and the rules.
 //!
 //! ```
@@ -28,6 +29,7 @@ mod split;
 mod columns;
 mod number;
 mod rows;
+mod readings;
 #[doc(hidden)]
 pub mod internal;
 
@@ -35,12 +37,14 @@ pub mod internal;
 mod tests;
 
 use ringlab_core::keyspace::KeyError;
+use ringlab_plan::internal::format::plural;
 
 use self::charset::Charset;
 use self::detect::HEAD_BYTES;
 pub use self::error::{BadRow, BadRowReason, ImportError};
 use self::gzip::Gunzip;
 pub use self::options::{Options, ReadError, Syntax};
+pub use self::readings::Reading;
 pub use self::report::{Column, Report, Role};
 use self::rows::Rows;
 use self::split::Splitter;
@@ -92,19 +96,10 @@ impl Reader {
         bytes_max: u64,
         new_transcoder: NewTranscoder,
     ) -> Self {
-        let text = Text {
-            options,
-            new_transcoder,
-            report: Report::default(),
-            bytes: 0,
-            bytes_max,
-            head: Vec::new(),
-            stages: None,
-        };
         Self {
             start: Some(Vec::new()),
             gunzip: None,
-            text,
+            text: Text::new(options, bytes_max, new_transcoder),
         }
     }
 
@@ -139,23 +134,13 @@ impl Reader {
         if let Some(gunzip) = &mut self.gunzip {
             gunzip.finish()?;
         }
-        if self.text.stages.is_none() {
-            self.text.detect(sink)?;
-        }
-        self.text.read(&[], true, sink)?;
-        let Report {
-            rows,
-            bad_rows,
-            first_bad,
-            ..
-        } = self.report();
-        match first_bad.first().cloned() {
-            None if *rows == 0 => Err(ImportError::Empty.into()),
-            Some(first) if rows == bad_rows => {
-                Err(ImportError::EveryRowBad { rows: *rows, first }.into())
-            }
-            _ => Ok(()),
-        }
+        self.text.finish(sink)
+    }
+
+    /// Returns the ways to read a file that has failed with `error`, if it is ambiguous.
+    #[must_use]
+    pub fn readings(&self, error: &ReadError) -> Vec<Reading> {
+        self.text.readings(error)
     }
 
     /// Returns what is known so far. After an ambiguity, it has the columns to choose from.
@@ -175,6 +160,44 @@ impl Reader {
 }
 
 impl Text {
+    fn new(options: Options, bytes_max: u64, new_transcoder: NewTranscoder) -> Self {
+        Self {
+            options,
+            new_transcoder,
+            report: Report::default(),
+            bytes: 0,
+            bytes_max,
+            head: Vec::new(),
+            stages: None,
+        }
+    }
+
+    fn finish(&mut self, sink: &mut Sink<'_>) -> Result<(), ReadError> {
+        if self.stages.is_none() {
+            self.detect(sink)?;
+        }
+        self.read(&[], true, sink)?;
+        if self.report.unserved > 0 {
+            let lines = plural(self.report.unserved, "line");
+            self.report.note(format!(
+                "Skipped {lines} of the log that reached no server."
+            ));
+        }
+        let Report {
+            rows,
+            bad_rows,
+            first_bad,
+            ..
+        } = &self.report;
+        match first_bad.first().cloned() {
+            None if *rows == 0 => Err(ImportError::Empty.into()),
+            Some(first) if rows == bad_rows => {
+                Err(ImportError::EveryRowBad { rows: *rows, first }.into())
+            }
+            _ => Ok(()),
+        }
+    }
+
     fn push(&mut self, mut bytes: &[u8], sink: &mut Sink<'_>) -> Result<(), ReadError> {
         self.bytes += bytes.len() as u64;
         if self.bytes > self.bytes_max {

@@ -1,4 +1,4 @@
-//! The options that override the reader's guesses, and its errors.
+//! The options that say how to read a file, and its errors.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::Role;
 use crate::ImportError;
 
-/// How to read a key file. Whatever is unset is detected, except the encoding.
+/// How to read a key file. What is unset must be evident from the file.
 ///
 /// A column is given by its name or its number, from 1. `none` leaves requests or bytes out.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,7 +31,7 @@ pub struct Options {
     pub requests_column: Option<String>,
     /// The column of the sizes.
     pub bytes_column: Option<String>,
-    /// The decimal mark, `.` or `,`. When it is given, fractions are rounded instead of refused.
+    /// The decimal mark, `.` or `,`. When it is given, fractions are rounded instead of asked about.
     pub decimal: Option<char>,
     /// Whether spaces around a key are removed. Without it, they are an error in a list or a table,
     /// unless the format is given as [`Syntax::Lines`] or most rows are padded.

@@ -10,7 +10,7 @@ const NOTES_MAX: usize = 20;
 const BAD_ROWS_SHOWN: usize = 10;
 const EXCERPT_CHARS: usize = 32;
 
-/// The guesses that the reader made, and the rows that it left out.
+/// How the reader took the file, and the rows that it left out.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
@@ -27,6 +27,8 @@ pub struct Report {
     pub columns: Vec<Column>,
     /// The first few rows, shortened.
     pub preview: Vec<Vec<String>>,
+    /// The first key, in quotes and shortened.
+    pub example: Option<String>,
     /// The number of rows, including bad ones.
     pub rows: u64,
     /// The number of bad rows.
@@ -38,11 +40,12 @@ pub struct Report {
     /// What a dump of Kafka records tells besides its keys. It is not serialized.
     #[serde(skip)]
     pub dump: Dump,
-    /// Set if each line could be either one key or several columns. It holds the format that would
-    /// split the lines, and the fields of a sample line in that format.
-    #[doc(hidden)]
+    /// The number of a log's lines that record no request to a server.
     #[serde(skip)]
-    pub possible_columns: Option<(Syntax, Vec<String>)>,
+    pub(crate) unserved: u64,
+    /// After a question about the format or a column, the options that could settle it.
+    #[serde(skip)]
+    pub(crate) answers: Vec<Vec<(&'static str, String)>>,
 }
 
 /// A column of a key file.
@@ -84,6 +87,21 @@ impl Role {
 }
 
 impl Report {
+    /// Says where the keys are in the file, with an example. A result starts with this.
+    #[must_use]
+    pub fn heading(&self) -> String {
+        let keys = self.columns.iter().filter(|it| it.role == Some(Role::Key));
+        let names = Vec::from_iter(keys.map(|column| format!("{:?}", column.name)));
+        let source = match (self.format, &names[..]) {
+            (Some(Syntax::Lines), _) | (_, []) => "whole lines".to_owned(),
+            (_, [name]) if name.starts_with("\"column ") => name.replace('"', ""),
+            (_, [name]) => format!("the column {name}"),
+            _ => format!("the columns {}", names.join(", ")),
+        };
+        let example = self.example.iter().map(|key| format!(", such as {key}"));
+        format!("Keys: {source}{}", String::from_iter(example))
+    }
+
     /// Describes the format, the columns, the notes and the first bad rows.
     #[must_use]
     pub fn sentences(&self) -> Vec<String> {

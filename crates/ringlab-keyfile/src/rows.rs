@@ -3,11 +3,12 @@
 use std::borrow::Cow;
 
 use ringlab_core::keyspace::{KEY_BYTES_MAX, KeyError};
+use ringlab_plan::internal::format::quoted;
 
 use super::columns::{Mapping, composite, floats};
 use super::options::needs;
 use super::report::excerpt;
-use super::split::{Fields, Record, kafka};
+use super::split::{Fields, Record, kafka, logs};
 use super::{Options, ReadError, Report, Sink, Syntax, charset, noise, number};
 use crate::error::BAD_ROWS_KEPT_MAX;
 use crate::{BadRow, BadRowReason, ImportError};
@@ -74,6 +75,10 @@ impl Rows {
         {
             return Ok(());
         }
+        if record.as_ref().is_ok_and(|fields| self.is_unserved(fields)) {
+            report.unserved += 1;
+            return Ok(());
+        }
         if let Some(partition) = record.as_ref().ok().and_then(|fields| self.unread(fields)) {
             report.rows += 1;
             report.dump.unread += 1;
@@ -100,7 +105,6 @@ impl Rows {
                 return Err(needs("trimKeys", message));
             }
             Ok(row) if !self.mapping.keeps_floats => {
-                // In a sorted file, the ids that are long enough to be rounded follow the sample.
                 floats::check_not_rounded(&row.key)?;
                 self.deliver(&row, report, sink)
             }
@@ -120,6 +124,12 @@ impl Rows {
                      file's encoding, such as windows-1252"
                 );
                 return Err(needs("encoding", message));
+            }
+            Err(BadRowReason::Requests { text } | BadRowReason::Bytes { text })
+                if self.options.decimal.is_none() && number::is_number(&text) =>
+            {
+                let message = format!("line {line}: {text:?} has a fraction, which can be rounded");
+                return Err(needs("decimal", message));
             }
             Err(reason) => {
                 report.bad_rows += 1;
@@ -173,6 +183,7 @@ impl Rows {
             sink(key, requests, row.bytes)
         };
         outcome.map_err(BadRowReason::Key)?;
+        report.example.get_or_insert_with(|| quoted(key));
         if let Some(partition) = row.partition.filter(|_| key.len() <= KEY_BYTES_MAX) {
             report.dump.observe(key, partition);
             report
@@ -191,6 +202,13 @@ impl Rows {
             .is_none_or(|key| key.contains(&0));
         (self.mapping.syntax == Syntax::KafkaConsole && is_binary)
             .then(|| kafka::partition(fields.get(column)?))?
+    }
+
+    /// Recognizes the record of a request that reached no server.
+    fn is_unserved(&self, fields: &Fields<'_>) -> bool {
+        let is_invalid = |request| logs::target(request).is_none();
+        self.mapping.syntax == Syntax::AccessLog && fields.ends.is_empty()
+            || self.mapping.has_requests && fields.get(self.mapping.key).is_some_and(is_invalid)
     }
 
     /// Recognizes a footer, or the header again where files were concatenated or output was paged.
@@ -267,6 +285,10 @@ impl Rows {
             })
         };
         let key = match &self.mapping.key_rest[..] {
+            [] if self.mapping.has_requests => {
+                let [_, uri] = logs::target(value(key)?).ok_or(BadRowReason::NoKey)?;
+                uri.into()
+            }
             [] => value(key)?.into(),
             rest => {
                 let values = [key].into_iter().chain(rest.iter().copied()).map(value);

@@ -18,14 +18,14 @@ use super::detect::Body;
 use super::{Options, ReadError, Syntax, noise};
 use crate::BadRowReason;
 
-/// The number of records from which columns are guessed.
+/// The number of records from which the columns are found.
 const SAMPLE_ROWS: usize = 200;
 
 pub(super) type Record<'a> = Result<Fields<'a>, BadRowReason>;
 /// Takes a record and the line on which it starts.
 pub(super) type Emit<'a> = dyn FnMut(u64, Record<'_>) -> Result<(), ReadError> + 'a;
 
-/// The fields of one record, back to back.
+/// The fields of one record, back to back. A request that reached no server has none.
 pub(super) struct Fields<'a> {
     pub(super) bytes: &'a [u8],
     pub(super) ends: &'a [usize],
@@ -188,7 +188,7 @@ impl Parser {
             Syntax::Json | Syntax::JsonLines => return Some(self.selection.into_names()),
             Syntax::Lines => &["line"],
             Syntax::Uniq => &["count", "key"],
-            Syntax::RedisCli if self.redis == redis::Output::HotKeys => &["key", "counter"],
+            Syntax::RedisCli if self.redis == redis::Output::HotKeys => &["key", "count"],
             Syntax::RedisCli => &["key"],
             Syntax::AccessLog => &logs::REQUEST_COLUMNS,
             Syntax::TcpLog => &["client"],
@@ -238,9 +238,11 @@ impl Parser {
             Syntax::TcpLog => logs::connection(line)
                 .map(|client| buffer.fill([client]))
                 .ok_or(BadRowReason::NoKey),
-            Syntax::AccessLog => logs::request(line)
-                .map(|fields| buffer.fill(fields))
-                .ok_or(BadRowReason::NoKey),
+            Syntax::AccessLog => match logs::request(line) {
+                Some(fields) if !logs::has_no_server(line) => Ok(buffer.fill(fields)),
+                None if !logs::is_unserved(line) => Err(BadRowReason::NoKey),
+                _ => Ok(buffer.fill([b""; 0])),
+            },
             Syntax::RedisCli => match self.redis.records(line) {
                 Some(records) => {
                     return records

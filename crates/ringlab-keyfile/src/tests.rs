@@ -21,8 +21,6 @@ const EXAMPLES: &[(&[u8], &str, [u64; 3])] = &[
     (example!("redis-keys-terminal.txt"), "user:1001", [6, 6, 0]),
     (example!("redis-rdb-memory.csv"), "user:1001", [6, 6, 136_820]),
     (example!("uniq-c.txt"), "user:1001", [6, 17_624, 0]),
-    (example!("key-space-count.txt"), "user:1001", [6, 17_624, 0]),
-    (example!("count-first.tsv"), "user:1001", [6, 17_624, 0]),
     (example!("psql-table.txt"), "user:1001", [6, 17_624, 0]),
     (example!("psql-unaligned.txt"), "user:1001", [6, 17_624, 0]),
     (example!("psql-one-column.txt"), "user:1001", [6, 6, 0]),
@@ -30,7 +28,6 @@ const EXAMPLES: &[(&[u8], &str, [u64; 3])] = &[
     (example!("mysql-batch.tsv"), "user:1001", [6, 17_624, 0]),
     (example!("cqlsh-table.txt"), "user:1001", [6, 17_624, 0]),
     (example!("header-other-count.csv"), "user:1001", [6, 17_624, 0]),
-    (example!("header-id-and-text.csv"), "user:1001", [6, 6, 0]),
     (example!("space-after-comma.csv"), "user:1001", [6, 17_624, 0]),
     (example!("json-array-one-line.json"), "user:1001", [6, 6, 0]),
     (example!("jsonl-other-count.jsonl"), "user:1001", [6, 17_624, 0]),
@@ -45,7 +42,6 @@ const EXAMPLES: &[(&[u8], &str, [u64; 3])] = &[
     (example!("excel-thousands-comma.csv"), "user:1001", [6, 17_624, 0]),
     (example!("excel-thousands-dot.csv"), "user:1001", [6, 17_024, 0]),
     (example!("exponent.csv"), "hot", [7, 2_517_624, 0]),
-    (example!("header-other-key-wide.csv"), "user:1001", [6, 17_624, 136_820]),
     (example!("excel-utf16.txt"), "user:1001", [6, 17_624, 136_820]),
     (example!("powershell-utf16.txt"), "user:1001", [6, 6, 0]),
     (example!("json-array-pretty.json"), "user:1001", [6, 6, 0]),
@@ -149,29 +145,28 @@ fn reads_counts_in_other_shapes() {
     assert_all_read_as(
         "a:1=1200 b:2=35",
         &[
-            "Hot keys\nExported,2026-01-02\n\nPartition Key,Request Count\na:1,\"1,200\"\nb:2,35\nTotal,\"1,235\"\n",
-            "sep=\t\nkey\tcalls\na:1\t1\u{202f}200\nb:2\t35\n",
-            "Schlüssel;Anzahl;\na:1;1.200,00;\nb:2;35;\nSumme;1.235;\n",
-            ",cacheKey,hitCount,missCount\n0,a:1,1200,7\n1,b:2,35.0,9\n",
+            "Hot keys\nExported,2026-01-02\n\nKey,Request Count\na:1,\"1,200\"\nb:2,35\nTotal,\"1,235\"\n",
+            "sep=\t\nkey\thits\na:1\t1\u{202f}200\nb:2\t35\n",
+            "Schlüssel;Hits;\na:1;1.200,00;\nb:2;35;\nSumme;1.235;\n",
+            "cacheKey,hitCount\na:1,1200\nb:2,35.0\n",
             "# hits,key\n1200,a:1\n35,b:2\n",
             "key,hits\na:1,1200\nkey,hits\nb:2,35\n",
             "#TYPE GroupInfo\n\"Count\",\"Name\"\n\"1200\",\"a:1\"\n\"35\",\"b:2\"\n",
             "Count Name\n----- ----\n 1200 a:1\n   35 b:2\n",
             "$ sort log | uniq -c\n   1200 a:1\n     35 b:2\nme@host:~$ \n",
-            "1200 a:1\n35 b:2\n",
             "key,hits\na:1,1.200E+03\nb:2,3.500E+01\n",
             "key;hits\na:1;1,200E+03\nb:2;3,500e1\n",
             "```csv\nkey,hits\na:1,1200\nb:2,35\n```\n",
-            "```json\n{\"key\":\"a:1\",\"n\":1200}\n{\"key\":\"b:2\",\"n\":35}\n```\n",
+            "```json\n{\"key\":\"a:1\",\"count\":1200}\n{\"key\":\"b:2\",\"count\":35}\n```\n",
             "db=# select k, count(*)\ndb-# from t;\n k | count\n---+---\n a:1 | 1200\n b:2 | 35\n(2 rows)\n\nTime: 1 ms\ndb=# ",
-            "mysql> q;\n+---+---+\n| id | n |\n+---+---+\n| a:1 | 1200 |\n| b:2 | 35 |\n| NULL | 1235 |\n+---+---+\n3 rows in set (0.00 sec)\n",
+            "mysql> q;\n+---+---+\n| id | hits |\n+---+---+\n| a:1 | 1200 |\n| b:2 | 35 |\n| NULL | 1235 |\n+---+---+\n3 rows in set (0.00 sec)\n",
             "| key | hits |\n|---|--:|\n| a:1 | 1,200 |\n| b:2 | 35 |\n",
             "# Scanning\n\n-------- summary -------\nhot key found with counter: 1200\tkeyname: \"a:1\"\nhot key found with counter: 35\tkeyname: \"b:2\"\n",
             r#"{"a:1":1200,"b:2":35}"#,
             r#"{"a:1":{"hits":1200},"b:2":{"hits":35}}"#,
             r#"[["a:1",1200],["b:2","35"]]"#,
             r#"{"took":3,"top":{"buckets":[{"key":"a:1","doc_count":1200},{"key":"b:2","doc_count":35}]}}"#,
-            "{\n \"id\": \"a:1\",\n \"n\": 1200\n}\n{\n \"id\": \"b:2\",\n \"n\": 35\n}\n",
+            "{\n \"id\": \"a:1\",\n \"count\": 1200\n}\n{\n \"id\": \"b:2\",\n \"count\": 35\n}\n",
         ],
     );
 }
@@ -183,9 +178,6 @@ fn a_key_stays_when_its_count_is_unknown() {
         &[
             "key,hits\na,n/a\nb,5\nc,6\nd,#N/A\n",
             "key,hits,bytes\na,NaN,-\nb,5,?\nc,6,\nd,NULL,unknown\n",
-            "a,NaN\nb,5\nc,6\nd,1\n",
-            "a,N/A\nb,5\nc,6\nd,-\n",
-            "a\tN/A\nb\t5\nc\t6\nd\t1\n",
             r#"{"a":"n/a","b":5,"c":6,"d":null}"#,
         ],
     );
@@ -199,7 +191,7 @@ fn reads_keys_that_contain_delimiters() {
             "127.0.0.1:6379> scan 0\n1) \"17\"\n2) 1) \"\\xc3\\xa9|1\"\n   2) \"b,\\\"c]\"\n127.0.0.1:6379> ",
             "OK\n1.5 [0 lua] \"select\" \"1\"\n1.6 [0 [::1]:1] \"MGET\" \"\\xc3\\xa9|1\" \"b,\\\"c]\"\n",
             " k\n-----\n é|1\n b,\"c]\n",
-            "cache_key\né|1\n\"b,\"\"c]\"\n",
+            "key\né|1\n\"b,\"\"c]\"\n",
             r#"{"keys":["\u00e9|1","b,\"c]"]}"#,
         ],
     );
@@ -208,7 +200,7 @@ fn reads_keys_that_contain_delimiters() {
         &[
             "[12345678901234567890123,7]",
             "```\n12345678901234567890123\n7\n```",
-            "user_id\n12345678901234567890123\n7",
+            "User-ID\n12345678901234567890123\n7",
         ],
     );
     assert_all_read_as("total=3 sum=4", &["name,downloads\ntotal,3\nsum,4"]);
@@ -221,44 +213,105 @@ fn reads_keys_that_contain_delimiters() {
     );
 }
 
-#[test]
-fn the_option_that_an_ambiguous_file_names_settles_it() {
-    let cases: &[(&[u8], &str, &str, &str)] = &[
-        (
-            example!("twitter-cache-trace.csv"),
-            "keyColumn",
-            "2",
-            "user:1001=1 user:1002=1",
-        ),
-        (b"user_id,order_id\na,b", "keyColumn", "order_id", "b=1"),
-        (b"id,email\n1,a@b", "keyColumn", "email", "a@b=1"),
-        (b"key,reads,calls\na,2,3", "requestsColumn", "calls", "a=3"),
-        (b"1,a\n2,b\n3,c", "requestsColumn", "none", "a=1 b=1"),
-        (b"key,hits\na,1.200\nb,3.750", "decimal", ".", "a=1 b=4"),
-        (b"order 12\norder 13", "format", "lines", "order 12=1"),
-        (b"a,eu\nb,us", "format", "lines", "a,eu=1 b,us=1"),
-        (b"New York\nRome\nSan Jose", "format", "lines", "New York=1"),
-        (b"a|5\nb|6", "format", "pipes", "a=5"),
-        (b"a\nb,500\nc", "format", "csv", "a=1 b=500 c=1"),
-        (b"u:1\nu:2 500\nu:3", "format", "spaces", "u:1=1 u:2=500"),
-        (
-            b"u:1\nu:2;500\nu:3",
-            "format",
-            "semicolon-csv",
-            "u:1=1 u:2=500",
-        ),
-        (b"a\t\nb\t500\nc\t", "format", "tsv", "a=1 b=500 c=1"),
-        (b"a\nb,500\nc", "format", "lines", "a=1 b,500=1 c=1"),
-    ];
-    for &(file, option, value, rows) in cases {
-        assert_eq!(outcome(file, "{}"), format!("needs {option}"), "{rows}");
-        let settled = outcome(file, &format!(r#"{{"{option}":"{value}"}}"#));
-        assert!(settled.starts_with(rows), "{settled}");
-    }
-    assert!(
-        outcome(example!("keys-with-coordinates.txt"), "{}")
-            .ends_with("set the format or the columns")
+/// Returns each reading of an ambiguous file, and checks that its options leave nothing to ask.
+#[track_caller]
+fn readings(file: &[u8], options: &str) -> Vec<String> {
+    let (mut reader, sink) = (
+        Reader::new(serde_json::from_str(options).unwrap()),
+        &mut |_: &[u8], _, _| Ok(()),
     );
+    let result = reader.push(file, sink).and_then(|()| reader.finish(sink));
+    let describe = |reading: Reading| {
+        read(file, &serde_json::to_string(&reading.options).unwrap()).unwrap();
+        let values = Vec::from_iter(reading.settings.into_iter().map(|(_, value)| value));
+        format!(
+            "{}: {}",
+            values.join(" "),
+            reading.first_rows.replace('"', "")
+        )
+    };
+    let error = result.expect_err(&String::from_utf8_lossy(file));
+    reader.readings(&error).into_iter().map(describe).collect()
+}
+
+#[test]
+#[rustfmt::skip]
+fn an_ambiguous_file_lists_its_readings() {
+    let cases: &[(&str, &[&str])] = &[
+        (" id | name\n----+-----\n 7 | Ann\n 8 | Bo\n", &["id: 7, 8", "name: Ann, Bo"]),
+        ("tenant,plan,hits\n7,free,5\n8,pro,6\n", &["tenant: 7 (5 requests), 8 (6 requests)", "plan: free (5 requests), pro (6 requests)"]),
+        ("{\"id\":7,\"url\":\"/a\"}\n{\"id\":8,\"url\":\"/b\"}\n", &["id: 7, 8", "url: /a, /b"]),
+        ("user,logins\na,5\n", &["user logins: a (5 requests)", "user: a", "logins: 5"]),
+        ("key,hitCount,missCount\na,2,3", &["hitCount: a (2 requests)", "missCount: a (3 requests)", "none: a"]),
+        ("Ann,7001\nBo,7005", &["lines: Ann,7001, Bo,7005", "csv 1: Ann (7,001 requests), Bo (7,005 requests)", "csv 2: 7001, 7005"]),
+        ("5\tu:1\n9\tu:2", &["1: 5, 9", "2: u:1 (5 requests), u:2 (9 requests)"]),
+        ("u:1\nu:2 500\nu:3", &["lines: u:1, u:2 500, u:3", "spaces 1: u:1, u:2 (500 requests), u:3", "spaces 2: 500"]),
+        ("cache_key\nu:1\nu:2", &["true: u:1, u:2", "false: cache_key, u:1, u:2"]),
+        ("name\nAnn\nBo", &["true: Ann, Bo", "false: name, Ann, Bo"]),
+        ("key,hits\na,1.200\nb,3.750", &[".: a, b (4 requests)", ",: a (1,200 requests), b (3,750 requests)"]),
+        ("key,Requests per second\na,150.00\nb,37.50", &[".: a (150 requests), b (38 requests)"]),
+    ];
+    for &(file, expected) in cases {
+        assert_eq!(readings(file.as_bytes(), "{}"), expected, "{file}");
+    }
+    let people = b"first,last,city\nAda,Byron,London\nAlan,Turing,Wilmslow\n";
+    assert_eq!(readings(people, r#"{"keyColumn":"3"}"#), ["true: London, Wilmslow", "false: city, London, Wilmslow"]);
+    assert_eq!(outcome(people, r#"{"keyColumn":"city"}"#), "London=1 Wilmslow=1");
+    for (file, reading) in [
+        (&example!("twitter-cache-trace.csv")[..], "csv 2: user:1001, user:1002, cart:77"),
+        (example!("header-id-and-text.csv"), "csv true user_id: user:1001, user:1002, cart:77"),
+        (example!("header-other-key-wide.csv"), "cache_key: user:1001 (1,200 requests, 2,048 bytes), user:1002 (35 requests, 512 bytes), cart:77 (15,400 requests, 96 bytes)"),
+        (example!("keys-with-coordinates.txt"), "lines: geo:52.52,13.40, geo:48.85,2.35, geo:51.50,-0.12"),
+        (example!("key-space-count.txt"), "spaces 1: user:1001 (1,200 requests), user:1002 (35 requests), cart:77 (15,400 requests)"),
+        (example!("count-first.tsv"), "2: user:1001 (1,200 requests), user:1002 (35 requests), cart:77 (15,400 requests)"),
+        (b"Staff\nfirst,city\nAda,Rome\nBo,Oslo\n", "csv true city: Rome, Oslo"),
+        (b"City\nNew York\nSan Jose\nLos Angeles\n", "true: New York, San Jose, Los Angeles"),
+    ] {
+        let all = readings(file, "{}");
+        assert!(all.iter().any(|it| it == reading), "{all:#?}");
+    }
+}
+
+#[test]
+fn a_request_line_stands_for_its_uri_and_one_that_reached_no_server_is_no_row() {
+    let nginx = |request, status| {
+        format!("192.0.2.7 - - [09/Jan/2027:10:00:00 +0000] \"{request}\" {status} 2 \"-\" \"-\"\n")
+    };
+    let haproxy = |server, request| {
+        format!(
+            "192.0.2.7:5000 [09/Jan/2027:10:00:00.000] web {server} 0/0/0/0/0 200 2 - - ---- 1/1/0/0/0 0/0 \"{request}\"\n"
+        )
+    };
+    let json = |request| format!("{{\"remote_addr\":\"192.0.2.7\",\"request\":\"{request}\"}}\n");
+    let good = "GET /a?b HTTP/1.1";
+    for (row, odd, options) in [
+        (nginx(good, 200), nginx(r"\x16\x03\x01", 400), "{}"),
+        (nginx(good, 404), nginx("", 408), "{}"),
+        (nginx(good, 200), nginx("- - HTTP/1.1", 400), "{}"),
+        (
+            haproxy("cache/a", good),
+            haproxy("web/<NOSRV>", "<BADREQ>"),
+            "{}",
+        ),
+        (
+            haproxy("cache/a", good),
+            haproxy("web/<NOSRV>", "GET /denied HTTP/1.1"),
+            "{}",
+        ),
+        (json(good), json(""), r#"{"keyColumn":"request"}"#),
+    ] {
+        let file = format!("{row}{odd}{row}");
+        assert_eq!(outcome(file.as_bytes(), options), "/a?b=1 /a?b=1", "{odd}");
+        let (_, report) = read(file.as_bytes(), options).unwrap();
+        assert!(
+            report
+                .notes
+                .concat()
+                .contains("1 line of the log that reached no server")
+        );
+    }
+    let cut = nginx(good, 200).repeat(2) + &nginx(good, 200)[..50];
+    assert!(outcome(cut.as_bytes(), "{}").ends_with("line 3: the row has no key"));
 }
 
 #[test]
@@ -281,8 +334,11 @@ fn counted_keys_and_invisible_padding_are_asked_about_too() {
         ("a\nb\u{a0}\nc", "b\u{a0}"),
         // Each of two concatenated files has a byte order mark.
         ("\u{feff}a\n\u{feff}b\nc", "\u{feff}b"),
-        ("a,1\n\u{feff}b,1\nc,1", "\u{feff}b"),
-        ("\"a\",1\n\u{feff}\"b\",1\n\"c\",1", "\u{feff}\"b\""),
+        ("key,hits\na,1\n\u{feff}b,1\nc,1", "\u{feff}b"),
+        (
+            "key,hits\n\"a\",1\n\u{feff}\"b\",1\n\"c\",1",
+            "\u{feff}\"b\"",
+        ),
     ] {
         let outcome = |options| outcome(file.as_bytes(), options);
         assert_eq!(outcome("{}"), "needs trimKeys", "{file:?}");
@@ -367,6 +423,7 @@ fn streams_json_beyond_the_head_and_refuses_it_cut_off() {
 #[test]
 fn reports_columns_and_everything_left_out() {
     let (_, report) = read(b"Top keys\nkey,ttl,hits\na,9,2\n,9,3\nTotal,,5", "{}").unwrap();
+    assert_eq!(report.heading(), r#"Keys: the column "key", such as "a""#);
     assert_eq!(
         report.sentences(),
         [

@@ -14,6 +14,7 @@ pub mod transfer;
 #[cfg(feature = "internal")]
 pub mod reader {
     pub use ringlab_keyfile::{
-        Column, NewTranscoder, Options, ReadError, Reader, Report, Role, Sink, Syntax, Transcoder,
+        Column, NewTranscoder, Options, ReadError, Reader, Reading, Report, Role, Sink, Syntax,
+        Transcoder,
     };
 }

@@ -2,7 +2,9 @@
 
 use js_sys::Object;
 use ringlab_plan::placement::Topology;
-use ringlab_plan::placement::topology::{KeyType, ParseOptions, Source, TopologyError};
+use ringlab_plan::placement::topology::{
+    HaproxyVersion, KeyType, ParseOptions, Source, TopologyError,
+};
 use serde::Deserialize;
 use wasm_bindgen::prelude::*;
 
@@ -22,6 +24,8 @@ struct Options {
     algorithm: Option<String>,
     virtual_nodes: Option<u32>,
     key_type: Option<String>,
+    haproxy_version: Option<String>,
+    topology_header: Option<bool>,
     allow_unassigned_slots: Option<bool>,
     all_topics: bool,
 }
@@ -32,13 +36,25 @@ impl Placement {
     ///
     /// # Errors
     ///
-    /// Fails if an option is invalid, or the pool or the partitioner is not known, or like [`Topology::parse`].
+    /// Fails if an option is invalid, or one that decides owners is missing, or like [`Topology::parse`].
     pub fn parse(text: &[u8], options: &Object) -> Result<Self, JsValue> {
         let options = read_options(options)?;
         let topology = Topology::parse(text, &options).map_err(topology_error)?;
+        // Unlike the planner, this sees no keys that could settle their type.
+        let key_type = if topology.is_kafka() {
+            "string, integer, long or hex"
+        } else {
+            "text, uuid or text,int"
+        };
         if topology.assumes_partitioner() {
-            let message = "a key's partition depends on the producer's partitioner, such as java or librdkafka";
-            return Err(option_error("algorithm", message));
+            let mut message = "a key's partition depends on the producer's partitioner, such as java or librdkafka".to_owned();
+            if topology.assumes_text() {
+                message += &format!(", and on the option `keyType`, such as {key_type}");
+            }
+            return Err(option_error("algorithm", &message));
+        } else if topology.assumes_text() {
+            let message = format!("a key's owner depends on its type, such as {key_type}");
+            return Err(option_error("keyType", &message));
         }
         Ok(Self {
             algorithm: topology.name(),
@@ -79,6 +95,13 @@ pub(crate) fn read_options(options: &Object) -> Result<ParseOptions, JsValue> {
         .map(|name| name.parse::<KeyType>())
         .transpose();
     options.key_type = key_type.map_err(|cause| option_error("keyType", &cause.to_string()))?;
+    let version = given
+        .haproxy_version
+        .map(|text| text.parse::<HaproxyVersion>())
+        .transpose();
+    options.haproxy_version =
+        version.map_err(|cause| option_error("haproxyVersion", &cause.to_string()))?;
+    options.topology_header = given.topology_header;
     options.all_topics = given.all_topics;
     options.pool = given.pool;
     options.replicas = given.replicas;

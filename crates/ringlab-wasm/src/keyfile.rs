@@ -3,7 +3,7 @@
 use js_sys::{Array, Object};
 use ringlab_sim::internal::dataset::keyfile;
 use ringlab_sim::internal::dataset::loading::{self, ImportError};
-use ringlab_sim::internal::dataset::reader::{ReadError, Report};
+use ringlab_sim::internal::dataset::reader::{ReadError, Reading, Report};
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
 
@@ -20,6 +20,7 @@ pub struct KeyFile(keyfile::KeyFile);
 #[serde(rename_all = "camelCase")]
 struct Messages {
     first_bad: Vec<BadRow>,
+    heading: String,
     sentences: Vec<String>,
 }
 
@@ -51,7 +52,8 @@ impl KeyFile {
     ///
     /// Fails like [`keyfile::KeyFile::feed`].
     pub fn push(&mut self, bytes: &[u8]) -> Result<(), JsValue> {
-        self.0.feed(bytes).map_err(read_error)
+        let result = self.0.feed(bytes);
+        result.map_err(|cause| read_error(&cause, &self.0.readings(&cause)))
     }
 
     /// Ends the input and returns `[keyspace, report]`.
@@ -60,7 +62,9 @@ impl KeyFile {
     ///
     /// Fails like [`keyfile::KeyFile::complete`].
     pub fn finish(mut self) -> Result<Array, JsValue> {
-        let keys = self.0.complete().map_err(read_error)?.finish().keyspace;
+        let loader = self.0.complete();
+        let loader = loader.map_err(|cause| read_error(&cause, &self.0.readings(&cause)))?;
+        let keys = loader.finish().keyspace;
         let report = report_to_js(self.0.report())?;
         Ok(Array::of2(&Keyspace { keys }.into(), &report))
     }
@@ -73,6 +77,7 @@ pub(crate) fn report_to_js(report: &Report) -> Result<JsValue, JsValue> {
     };
     let messages = Messages {
         first_bad: report.first_bad.iter().map(describe).collect(),
+        heading: report.heading(),
         sentences: report.sentences(),
     };
     let mut report = report.clone();
@@ -85,11 +90,29 @@ pub(crate) fn report_to_js(report: &Report) -> Result<JsValue, JsValue> {
     .into())
 }
 
-pub(crate) fn read_error(cause: ReadError) -> JsValue {
+/// Converts an error, and lists in it the options of each of the file's `readings`.
+pub(crate) fn read_error(cause: &ReadError, readings: &[Reading]) -> JsValue {
+    let describe = |reading: &Reading| {
+        let settings = reading
+            .settings
+            .iter()
+            .map(|(option, value)| match *option {
+                "header" | "trimKeys" | "keepFloats" => format!("{option}: {value}"),
+                _ => format!("{option}: {value:?}"),
+            });
+        let settings = Vec::from_iter(settings).join(", ");
+        format!("\n  {{ {settings} }} reads {}", reading.first_rows)
+    };
     match cause {
         ReadError::Import(ImportError::TooLarge { .. } | ImportError::Full { .. }) => {
-            limit_error("BAD_FILE", &cause, USE_A_SAMPLE)
+            limit_error("BAD_FILE", cause, USE_A_SAMPLE)
         }
-        _ => error("BAD_FILE", &cause.to_string()),
+        _ => error(
+            "BAD_FILE",
+            &format!(
+                "{cause}{}",
+                String::from_iter(readings.iter().map(describe))
+            ),
+        ),
     }
 }

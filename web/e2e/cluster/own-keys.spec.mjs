@@ -87,6 +87,33 @@ test(
   },
 );
 
+test('after Undo, the columns to choose from are those of the keys in use', LONG, async ({ cluster, page }) => {
+  await paste(cluster, 'key,city\nada,Rome\nben,Rome');
+  await expect(page.locator(NAMES)).toHaveCount(2);
+  await cluster.role('textbox', 'Keys to load').fill('apple\nguava\nlychee');
+  await cluster.click('Load pasted keys');
+  await expect(page.locator(NAMES)).toHaveCount(3);
+  await cluster.click('Undo');
+  await cluster.click('Use my keys');
+  await cluster.choose('Key column', 'city');
+  await expect(page.locator(NAMES)).toHaveText(['Rome']);
+});
+
+test("a link's fingerprint answers the questions about its file", LONG, async ({ cluster, page }) => {
+  const table = 'id,name\n7,Ann\n8,Bo';
+  // A link to the table's names that records no choice of column.
+  await paste(cluster, 'Ann\nBo');
+  await expect(page.locator(NAMES)).toHaveCount(2);
+  const link = await cluster.copyLink();
+  await page.evaluate(() => sessionStorage.clear());
+  await cluster.open(link);
+  await cluster.click('Load the keys');
+  await cluster.role('textbox', 'Keys to load').fill(table);
+  await cluster.click('Load pasted keys');
+  await expect(page.locator(NAMES)).toHaveCount(2);
+  await expect(page.getByRole('alert')).toBeHidden();
+});
+
 test('a list on one line asks how many keys it is', LONG, async ({ cluster, page }) => {
   await paste(cluster, 'key, 42, carol');
   await cluster.click('Yes, 3 keys');

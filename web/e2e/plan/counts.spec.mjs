@@ -37,7 +37,9 @@ test('each node holds the keys that the real system gave it', { tag: '@long' }, 
   ]) {
     const { nodes, owners } = recording(name);
     await plan.text.fill(config(nodes));
+    if (config === haproxy) await plan.enter('HAProxy version', '2.6');
     if (name.startsWith('cassandra')) {
+      await plan.enter('Key type', 'text');
       await plan.choose('Keyspace strategy', 'Simple');
       await plan.choose('Replicas in the cluster', '1');
     }
@@ -60,6 +62,7 @@ for (const [config, ...names] of [
     await plan.open();
     await plan.use(file('keys.txt', vector('keys')));
     await plan.text.fill(config(before.nodes));
+    if (config === haproxy) await plan.enter('HAProxy version', '2.6');
     await plan.click(`Remove ${before.nodes.find(({ node }) => !after.owners.includes(node)).node}`);
     await expect(plan.results).toContainText(`changes the primary of ${moves.length.toLocaleString('en')} of`);
     const listed = await plan.download('Keys to migrate (JSON Lines)');

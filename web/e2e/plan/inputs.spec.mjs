@@ -59,6 +59,21 @@ test('the nodes of a chosen pool can be simulated, and that can be undone', { ta
   await expect.poll(() => plan.column('Keys')).toHaveLength(8);
 });
 
+test(
+  'a double click adds one server, and keys dropped on the topology are keys',
+  { tag: '@long' },
+  async ({ plan }) => {
+    await plan.text.fill(NGINX);
+    await plan.answered();
+    await plan.field('Node to add').fill('z:80');
+    await plan.role('button', 'Add node').dblclick({ delay: 150 });
+    await plan.drop(plan.text, 'user:1\nuser:2\nuser:3\n');
+    await expect(plan.results).toContainText('Using 3 keys');
+    await expect(plan.text).toHaveValue(NGINX);
+    await expect(plan.field('Added node')).toHaveValue('z:80');
+  },
+);
+
 test('staged suggestions have the promised peak in every tab, and in a link', { tag: '@long' }, async ({ plan }) => {
   await plan.choose('Example', 'twemproxy');
   for (const areEqual of [true, false]) {

@@ -28,7 +28,8 @@ test('the Kafka example loses brokers and gains a partition', async ({ plan }) =
 test('a Kafka dump is read as records, whether it or the topic comes first', { tag: '@long' }, async ({ plan }) => {
   await plan.use(file('keys.txt', report('dump-json-keys.txt')));
   await plan.text.fill(report('describe.txt'));
-  await expect(plan.keys).toContainText('{"id":501}');
+  await plan.click('Each line is one key');
+  await expect(plan.results).toContainText('{"id":501}');
   await plan.choose('Partitioner', 'kafka-java');
   await plan.load(file('nulls.txt', report('dump-null-keys.txt')));
   await expect(plan.results).toContainText('20 of 40 records have no key');

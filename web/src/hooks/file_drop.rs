@@ -1,4 +1,4 @@
-//! Handles files dropped anywhere on the page, unless a component handles the drop itself.
+//! Handles files dropped anywhere on the page.
 
 use gloo::events::{EventListener, EventListenerOptions};
 use wasm_bindgen::JsCast;
@@ -26,15 +26,12 @@ pub fn use_dropped_file(on_drop: Callback<File>) -> bool {
                         let Some(event) = event.dyn_ref::<DragEvent>() else {
                             return;
                         };
-                        let is_handled = event.default_prevented();
                         if kind != "dragleave" && has_files(event) {
                             // Stop the browser from navigating to the file.
                             event.prevent_default();
                         }
-                        dragging.set(kind == "dragover" && has_files(event) && !is_handled);
-                        if let Some(file) =
-                            first_file(event).filter(|_| kind == "drop" && !is_handled)
-                        {
+                        dragging.set(kind == "dragover" && has_files(event));
+                        if let Some(file) = first_file(event).filter(|_| kind == "drop") {
                             on_drop.emit(file);
                         }
                     },
@@ -47,13 +44,13 @@ pub fn use_dropped_file(on_drop: Callback<File>) -> bool {
 }
 
 /// Returns whether the dragged data includes files.
-pub fn has_files(event: &DragEvent) -> bool {
+fn has_files(event: &DragEvent) -> bool {
     event
         .data_transfer()
         .is_some_and(|data| data.types().includes(&"Files".into(), 0))
 }
 
 /// Returns the first dropped file.
-pub fn first_file(event: &DragEvent) -> Option<File> {
+fn first_file(event: &DragEvent) -> Option<File> {
     event.data_transfer()?.files()?.get(0)
 }

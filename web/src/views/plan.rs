@@ -8,7 +8,7 @@ mod brief;
 mod changes;
 pub(super) mod answer;
 mod reading;
-mod log_column;
+mod key_column;
 mod document;
 mod migration;
 mod failures;

@@ -8,10 +8,11 @@ use ringlab_plan::placement::topology::{Edit, Topology};
 use ringlab_plan::plan::{Change, Machines};
 
 use super::cluster::Cluster;
+use super::questions::Questions;
 
 #[derive(Args)]
 #[command(next_help_heading = "Change (each flag can be repeated)")]
-pub(super) struct ChangeArgs {
+pub(crate) struct ChangeArgs {
     /// Add a node, or a broker of a described Kafka topic
     ///
     /// A node is HOST:PORT, optionally followed by name=, weight= or zone=. For Cassandra,
@@ -45,6 +46,15 @@ pub(super) struct ChangeArgs {
 }
 
 impl ChangeArgs {
+    /// Asks for what the new nodes lack.
+    pub(super) fn find_incomplete(&self, topology: &Topology, open: &mut Questions) {
+        for node in self.add.iter().filter(|node| !node.starts_with("--")) {
+            if let Some((problem, template)) = topology.complete_node(node) {
+                open.add_node(node, &problem, template);
+            }
+        }
+    }
+
     pub(super) fn resolve(self, cluster: &mut Cluster) -> Result<Change> {
         if let Some(after) = cluster.target.take() {
             return Ok(Change::To(after.into()));

@@ -10,9 +10,12 @@ use ringlab_core::ring::RingError;
 use ringlab_plan::internal::IMPORT_BYTES_MAX;
 use ringlab_plan::placement::PlacementError;
 use ringlab_plan::placement::registry::{self, Descriptor, Family};
-use ringlab_plan::placement::topology::{KeyType, ParseOptions, Source, Topology, TopologyError};
+use ringlab_plan::placement::topology::{
+    HaproxyVersion, KeyType, ParseOptions, Source, Topology, TopologyError,
+};
 
-use super::keys::{KeyArgs, Keys, Live, open};
+use super::keys::{KeyArgs, Keys, Live, open, yes_or_no};
+use super::questions::Questions;
 use super::sides::divide;
 use crate::valkey::Certificates;
 
@@ -40,6 +43,9 @@ pub(super) struct ClusterArgs {
     /// Pool, upstream, backend or topic, if the file has several
     #[arg(long, visible_alias = "topic", value_name = "NAME")]
     pool: Option<String>,
+    /// Whether the first line of a node list is a heading
+    #[arg(long, value_name = "yes|no", value_parser = yes_or_no(), hide_possible_values = true)]
+    topology_header: Option<bool>,
     /// Copies of each key: 3, or east=3,west=2 for Cassandra datacenters
     #[arg(long, value_name = "COUNT", value_delimiter = ',')]
     replicas: Vec<String>,
@@ -57,10 +63,13 @@ pub(super) struct ClusterArgs {
     #[arg(long, value_name = "NAME", value_parser = partitioner, conflicts_with_all = ["nodes", "from", "algorithm"])]
     #[arg(help_heading = "Hashing")]
     partitioner: Option<Descriptor>,
-    /// Type of the keys: for Kafka integer, long or hex; for Cassandra in CQL, such as uuid or
-    /// text,int [default: text]
+    /// Type of the keys: for Kafka string, short, integer, long, float, double or hex; for
+    /// Cassandra in CQL, such as text, uuid or text,int
     #[arg(long, value_name = "TYPE,...", help_heading = "Hashing")]
     key_type: Option<KeyType>,
+    /// Version of HAProxy, such as 2.8.16, which hash-type consistent needs
+    #[arg(long, value_name = "VERSION", help_heading = "Hashing")]
+    haproxy_version: Option<HaproxyVersion>,
     /// Read slots, keys and sizes from a live Valkey or Redis Cluster, without changing it
     #[arg(long, env = "RINGLAB_FROM", hide_env_values = true, value_name = "URL", help_heading = LIVE)]
     from: Option<String>,
@@ -86,6 +95,7 @@ impl ClusterArgs {
         keys: &KeyArgs,
         target: Option<&Path>,
         all_topics: bool,
+        questions: &mut Questions,
     ) -> Result<Cluster> {
         let inputs = [self.topology.as_deref(), keys.keys.as_deref(), target];
         let inputs: Vec<_> = inputs.into_iter().flatten().map(Path::to_owned).collect();
@@ -122,7 +132,7 @@ impl ClusterArgs {
         };
         self.check_system(&text, target.as_ref(), &after)?;
         let flag = self.partitioner.map_or("algorithm", |_| "partitioner");
-        let mut topology = text.parse(before, flag)?;
+        let mut topology = text.parse(before, flag, questions)?;
         if self.partitions.is_some() && self.partitioner.is_none() {
             topology.assume_partitioner()?;
         }
@@ -130,7 +140,9 @@ impl ClusterArgs {
         keys.notes.extend(self.unused());
         Ok(Cluster {
             keys,
-            target: target.map(|target| target.parse(after, flag)).transpose()?,
+            target: target
+                .map(|target| target.parse(after, flag, questions))
+                .transpose()?,
             topology,
             inputs,
         })
@@ -185,6 +197,8 @@ impl ClusterArgs {
     fn options(&self) -> Result<ParseOptions> {
         let mut options = ParseOptions::default();
         options.key_type = self.key_type.clone();
+        (options.haproxy_version, options.topology_header) =
+            (self.haproxy_version, self.topology_header);
         options.simple_strategy = self.simple_strategy;
         (options.system, options.pool) = (self.system, self.pool.clone());
         (options.algorithm, options.virtual_nodes) =
@@ -251,10 +265,26 @@ impl Text {
         })
     }
 
-    /// `algorithm_flag` names the flag that chose the placement, for errors.
-    fn parse(&self, mut options: ParseOptions, algorithm_flag: &'static str) -> Result<Topology> {
+    /// `algorithm_flag` names the flag that chose the placement, for errors. If this adds to
+    /// `questions`, the topology is provisional.
+    fn parse(
+        &self,
+        mut options: ParseOptions,
+        algorithm_flag: &'static str,
+        questions: &mut Questions,
+    ) -> Result<Topology> {
         options.system = self.system.or(options.system);
-        match Topology::parse(&self.bytes, &options) {
+        if self.system.is_some() {
+            options.topology_header = Some(false);
+        }
+        let mut result = Topology::parse(&self.bytes, &options);
+        while let Err(TopologyError::Option { option, message }) = &result
+            && let Ok(file) = Topology::inspect(&self.bytes, options.system)
+            && questions.assume(&self.origin, (option, message), &file, &mut options)
+        {
+            result = Topology::parse(&self.bytes, &options);
+        }
+        match result {
             Err(TopologyError::Placement(PlacementError::Name(
                 error @ RingError::VirtualNodes { .. },
             ))) if options.virtual_nodes.is_some() => bail!("--virtual-nodes: {error}"),

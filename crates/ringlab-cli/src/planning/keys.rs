@@ -9,15 +9,17 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::Args;
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use indicatif::ProgressBar;
 use ringlab_core::keyspace::KeyError;
-use ringlab_keyfile::{Options, Reader, Report, Sink, Syntax};
+use ringlab_keyfile::{BadRowReason, Options, ReadError, Reader, Report, Role, Sink, Syntax};
 use ringlab_plan::internal::format::plural;
 use ringlab_plan::placement::Topology;
-use ringlab_plan::plan::{Analysis, PlanError, Step};
+use ringlab_plan::plan::{Analysis, Locator, PlanError, Step};
 use ringlab_server::valkey::{self, Survey};
 use tokio::runtime::Runtime;
 
+use super::questions::Questions;
 use super::spool::Spool;
 use crate::output::{Output, set_total, style};
 
@@ -26,7 +28,7 @@ const CHUNK_BYTES: usize = 256 << 10;
 const REQUESTED_KEYS_MAX: u64 = 5_000_000;
 
 #[derive(Args)]
-#[command(next_help_heading = "Keys (detected unless given)")]
+#[command(next_help_heading = "Keys (asked for unless the file makes them evident)")]
 pub(super) struct KeyArgs {
     /// A list, table, log or Kafka dump; - for stdin
     ///
@@ -46,7 +48,7 @@ pub(super) struct KeyArgs {
     #[arg(long, value_name = "COUNT")]
     skip_lines: Option<u32>,
     /// Whether the first row names the columns
-    #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new())]
+    #[arg(long, value_name = "yes|no", value_parser = yes_or_no())]
     #[arg(hide_possible_values = true)]
     header: Option<bool>,
     /// Column of the keys, by name or number; several for a composite key
@@ -62,7 +64,7 @@ pub(super) struct KeyArgs {
     #[arg(long, value_name = "MARK")]
     decimal: Option<char>,
     /// Whether to remove spaces around a key
-    #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new())]
+    #[arg(long, value_name = "yes|no", value_parser = yes_or_no())]
     #[arg(hide_possible_values = true)]
     trim_keys: Option<bool>,
     /// Read a row such as "Total" as a key
@@ -76,6 +78,13 @@ pub(super) struct KeyArgs {
     allow_bad_rows: bool,
 }
 
+pub(super) fn yes_or_no() -> impl TypedValueParser<Value = bool> {
+    const YES: [&str; 5] = ["true", "y", "t", "on", "1"];
+    let yes = PossibleValue::new("yes").aliases(YES);
+    let no = PossibleValue::new("no").aliases(["false", "n", "f", "off", "0"]);
+    PossibleValuesParser::new([yes, no]).map(|word| word == "yes" || YES.contains(&word.as_str()))
+}
+
 impl KeyArgs {
     /// Fails if the answer lacks rows of the file, unless the user has allowed that.
     pub(super) fn check_complete(&self, keys: &Keys) -> Result<()> {
@@ -83,9 +92,14 @@ impl KeyArgs {
             && let Some(first) = report.first_bad.first()
             && !self.allow_bad_rows
         {
+            let remedy = match first.reason {
+                BadRowReason::Requests { .. } => "set --requests-column none to keep its key",
+                BadRowReason::Bytes { .. } => "set --bytes-column none to keep its key",
+                _ => "set --allow-bad-rows to do without such rows",
+            };
             bail!(
                 "the result lacks {} of the key file, starting with {first}; correct the file, or \
-                 set --allow-bad-rows",
+                 {remedy}",
                 plural(report.bad_rows, "bad row")
             );
         }
@@ -139,6 +153,8 @@ impl KeyArgs {
 pub(super) struct Keys {
     path: Option<PathBuf>,
     options: Options,
+    /// The first bytes of the file, which may be stdin.
+    head: Vec<u8>,
     live: Option<Live>,
     /// Whether a file or a live cluster supplies keys.
     pub(super) are_given: bool,
@@ -155,6 +171,7 @@ impl Keys {
         Self {
             path: args.keys.clone(),
             options: args.options(topology),
+            head: Vec::new(),
             notes: Vec::from_iter(args.unused()),
             are_given: args.keys.is_some() || live.is_some(),
             live,
@@ -196,6 +213,46 @@ impl Keys {
         }
     }
 
+    /// Adds the questions about the first keys, and about their placement by `locator`.
+    pub(super) fn survey(&mut self, mut locator: Locator, questions: &mut Questions) {
+        if let Some(path) = &self.path {
+            if self.head.is_empty() {
+                let read =
+                    |file: Box<dyn Read>| file.take(CHUNK_BYTES as u64).read_to_end(&mut self.head);
+                open(path).and_then(read).ok();
+            }
+            let mut reader = Reader::new(self.options.clone());
+            if let Err(error) = self.count_head(&mut reader, &mut locator) {
+                let readings = reader.readings(&error);
+                questions.add_readings(path.display(), &error, &readings);
+                if let Some(first) = readings.first() {
+                    reader = Reader::new(first.options.clone());
+                    self.count_head(&mut reader, &mut locator).ok();
+                }
+            }
+            // A dump's partitions may answer for the producer's settings.
+            let mut columns = reader.report().columns.iter();
+            if columns.any(|column| column.role == Some(Role::Partition)) {
+                return;
+            }
+        }
+        for error in locator.open_settings() {
+            questions.add_error(&error.into());
+        }
+    }
+
+    fn count_head(&self, reader: &mut Reader, locator: &mut Locator) -> Result<(), ReadError> {
+        let sink: &mut Sink<'_> = &mut |key, requests, _| {
+            locator.count(key, requests);
+            Ok(())
+        };
+        reader.push(&self.head, sink)?;
+        if self.head.len() < CHUNK_BYTES {
+            reader.finish(sink)?;
+        }
+        Ok(())
+    }
+
     /// Takes the keys and sizes from a live cluster, and only their requests from a file.
     fn read_merged(&mut self, sink: &mut Sink<'_>) -> Result<()> {
         let Some(mut live) = self.live.take() else {
@@ -229,7 +286,7 @@ impl Keys {
     pub(super) fn read(&mut self, sink: &mut Sink<'_>) -> Result<()> {
         match (&self.path, &mut self.live) {
             (Some(path), _) => {
-                let report = read_file(path, self.options.clone(), sink);
+                let report = read_file(path, self.options.clone(), &mut self.head, sink);
                 self.report =
                     Some(report.with_context(|| format!("cannot read {}", path.display()))?);
             }
@@ -251,7 +308,12 @@ pub(super) fn open(path: &Path) -> io::Result<Box<dyn Read>> {
     Ok(Box::new(io::stdin()))
 }
 
-fn read_file(path: &Path, options: Options, sink: &mut Sink<'_>) -> Result<Report> {
+fn read_file(
+    path: &Path,
+    options: Options,
+    head: &mut Vec<u8>,
+    sink: &mut Sink<'_>,
+) -> Result<Report> {
     let bar = match path.metadata() {
         Ok(file) if file.is_file() => ProgressBar::new(file.len())
             .with_style(style("{bar:24} {bytes}/{total_bytes}, {eta} left")),
@@ -262,7 +324,12 @@ fn read_file(path: &Path, options: Options, sink: &mut Sink<'_>) -> Result<Repor
         Reader::new(options),
         vec![0; CHUNK_BYTES],
     );
-    while let length @ 1.. = file.read(&mut chunk)? {
+    file.by_ref().take(CHUNK_BYTES as u64).read_to_end(head)?;
+    reader.push(head, sink)?;
+    // A terminal gives more input after its end.
+    while head.len() == CHUNK_BYTES
+        && let length @ 1.. = file.read(&mut chunk)?
+    {
         reader.push(&chunk[..length], sink)?;
     }
     reader.finish(sink)?;

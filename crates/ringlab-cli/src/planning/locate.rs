@@ -42,6 +42,14 @@ pub(super) struct Listing {
 }
 
 impl Question for Locate {
+    fn keys(&self) -> &[OsString] {
+        &self.key
+    }
+
+    fn algorithms(&self) -> &[String] {
+        &self.algorithms
+    }
+
     fn answer(self, common: &Common, cluster: &mut Cluster) -> Result<()> {
         let mut listing = Listing {
             locator: Locator::new(&cluster.topology, &self.algorithms)?,

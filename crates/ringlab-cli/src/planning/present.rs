@@ -7,13 +7,13 @@ use clap::Args;
 use ringlab_keyfile::{self as keyfile, ImportError, ReadError};
 use ringlab_plan::internal::format::count;
 use ringlab_plan::internal::{LEAVE_OUT, Style, row_renderer};
-use ringlab_plan::placement::topology::TopologyError;
 use ringlab_plan::plan::{Document, Location, PlanError, Report};
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::cluster::Cluster;
 use super::locate::Listing;
+use super::questions::{asked_option, flag};
 use crate::output::{Output, escape};
 
 const ROWS: usize = 40;
@@ -120,6 +120,8 @@ impl Presentation {
     /// Returns the document with the notes on the keys. With CSV, its sentences go to stderr.
     fn document(&self, result: &impl Report, cluster: &Cluster) -> Result<Document> {
         let mut document = result.document();
+        let heading = cluster.keys.report.iter().map(keyfile::Report::heading);
+        document.inputs.splice(..0, heading);
         document.notes.splice(
             ..0,
             cluster
@@ -144,7 +146,9 @@ impl Presentation {
         }
         if self.csv {
             // The summary carries the caveats that could invalidate the tables.
-            writeln!(io::stderr(), "{}", escape(&document.summary))?;
+            for line in document.inputs.iter().chain([&document.summary]) {
+                writeln!(io::stderr(), "{}", escape(line))?;
+            }
             for note in &document.notes {
                 writeln!(io::stderr(), "Note: {}", escape(note))?;
             }
@@ -182,34 +186,20 @@ fn to_json(report: &keyfile::Report) -> Value {
     document
 }
 
-/// The libraries name options by their fields, which a user of the command has never seen.
+/// Words an error of the libraries with the flags that it is about.
 pub(super) fn name_flag(error: Error) -> Error {
-    let (option, message) = match (
-        error.downcast_ref(),
-        error.downcast_ref(),
-        error.downcast_ref(),
-    ) {
-        (Some(ReadError::Option { option, message }), ..)
-        | (_, Some(TopologyError::Option { option, message }), _)
-        | (.., Some(PlanError::Option { option, message })) => (option, message),
-        (Some(ReadError::Import(ImportError::EveryRowBad { .. })), ..) => {
-            return anyhow!("{error:#} (--format, --key-column, --requests-column, --decimal)");
-        }
-        (.., Some(PlanError::NoKeys)) => {
-            return anyhow!("no keys; give --keys FILE, or --keys - for stdin");
-        }
-        _ => return error,
+    if let Some(ReadError::Import(ImportError::EveryRowBad { .. })) = error.downcast_ref() {
+        return anyhow!("{error:#} (--format, --key-column, --requests-column)");
+    } else if let Some(PlanError::NoKeys) = error.downcast_ref() {
+        return anyhow!("no keys; give --keys FILE, or --keys - for stdin");
+    }
+    let Some((option, message)) = asked_option(&error) else {
+        return error;
     };
-    let place = error
-        .source()
-        .map(|_| format!("{error}: "))
-        .unwrap_or_default();
-    let flag = match *option {
-        "pool" if message.contains("topic") => "topic".to_owned(),
-        option => heck::AsKebabCase(option).to_string(),
-    };
+    let place = error.source().map(|_| format!("{error}: "));
+    let (place, flag) = (place.unwrap_or_default(), flag(option, message));
     match message.strip_suffix(LEAVE_OUT) {
-        Some(problem) => anyhow!("{place}{problem}leave out --{flag}"),
-        None => anyhow!("{place}{message}; set --{flag}"),
+        Some(problem) => anyhow!("{place}{problem}leave out {flag}"),
+        None => anyhow!("{place}{message}; set {flag}"),
     }
 }

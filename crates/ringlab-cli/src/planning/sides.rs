@@ -64,6 +64,12 @@ pub(super) fn divide(options: &ParseOptions, before: &Text, after: &Text) -> [Pa
             || file.system == Source::Nodes
                 && placement.is_some_and(|name| name.starts_with("kafka-"))
     };
+    confine(&|file| file.system == Source::Haproxy, |side| {
+        side.haproxy_version = None
+    });
+    confine(&|file| file.may_have_header, |side| {
+        side.topology_header = None
+    });
     confine(&has_key_types, |side| side.key_type = None);
     sides
 }

@@ -2,6 +2,7 @@
 
 mod answers;
 mod inputs;
+mod open_questions;
 mod questions;
 mod real_services;
 mod released_json;
@@ -63,6 +64,12 @@ fn a_result_without_some_rows_is_written_but_fails() {
     cli.fails(&words(command), 1, message);
     assert_eq!(fs::read_to_string(cli.path("moved")).unwrap(), "a\nc\nd\n");
     cli.ok(&words(&format!("{command} --allow-bad-rows")));
+    cli.fails(&words(command), 1, "--requests-column none");
+    cli.ok(&words(&format!("{command} --requests-column none")));
+    assert_eq!(
+        fs::read_to_string(cli.path("moved")).unwrap(),
+        "a\nb\nc\nd\n"
+    );
     cli.fails(&words("locate --nodes x --keys keys"), 1, message);
 }
 
@@ -111,7 +118,7 @@ fn a_long_listing_has_every_key_in_every_format() {
             .eq(rows)
     );
     let abridged = cli.ok(&words("locate --nodes a,b --keys keys --rows 2"));
-    assert!(abridged.starts_with("12,000 keys go to 2 of 2 nodes"));
+    assert!(abridged.contains("\n12,000 keys go to 2 of 2 nodes"));
     assert!(abridged.contains("(first 2 of 12,000)") && !abridged.contains("100002"));
 }
 
@@ -140,7 +147,7 @@ fn short_help_fits_one_screen() {
 fn errors_name_the_flag_and_spare_the_files() {
     let files = [
         ("keys", "a\nb\n"),
-        ("wide", "user_id,order_id\na,b\n"),
+        ("wide", "user_id,order_id\na,7\n"),
         ("old", "kept"),
     ];
     let cli = workspace(&files);

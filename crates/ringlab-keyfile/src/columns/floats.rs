@@ -7,9 +7,6 @@ use crate::report::excerpt;
 /// Checks the first keys of a file. One key such as `1.0` may be a version, so all must look like it.
 pub(super) fn check_sample<'a>(keys: impl Iterator<Item = &'a str>) -> Result<(), ReadError> {
     let keys: Vec<_> = keys.map(str::as_bytes).collect();
-    for key in &keys {
-        check_not_rounded(key)?;
-    }
     match keys.first() {
         Some(key) if keys.iter().all(|key| has_zero_fraction(key)) => {
             Err(refusal("added decimals to", key))

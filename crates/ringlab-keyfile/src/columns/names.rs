@@ -1,75 +1,44 @@
-//! Guesses a column's role from its name.
+//! Recognizes the names of columns of requests and sizes, which decide no key's owner.
 
 use crate::{Role, number};
 
-/// The names that settle each role, best first.
+/// The names of each role's column.
 pub(crate) const STANDARD_NAMES: [&[&str]; 3] = [
-    &["key", "name"],
+    &["key"],
     &["requests", "count", "downloads", "hits"],
-    &["bytes", "size"],
+    &["bytes", "size", "memory"],
 ];
-/// The last words of a key column's name, in groups from best to worst.
-const KEY_WORDS: [&str; 4] = [
-    "key keyname cachekey rowkey pk schlüssel clé clave",
-    "uri url",
-    "path",
-    "id uuid guid name userid username",
-];
-const REQUEST_WORDS: &str = "requests reqs count cnt counter hits downloads calls gets reads accesses views pageviews visits ops qps rps freq frequency n anzahl";
-const BYTE_WORDS: &str = "bytes size memory mem length len größe";
-/// Words for numbers that are not a key's own total.
-const OTHER_WORDS: &str = "avg min max pct percent ratio rate share miss error errors element elements field fields \
-    sent response key id ttl expiry expire time timestamp ts db database status port rank slot index";
+/// Other words for a count of requests.
+const COUNTS: [&str; 6] = ["reqs", "calls", "reads", "views", "visits", "qps"];
 
 impl Role {
-    /// Returns how well `name` fits this role, from 0 for a standard name.
-    pub(crate) fn rank(self, name: &str) -> Option<usize> {
-        let words = words(name);
-        let standard = STANDARD_NAMES[self as usize]
+    /// Returns whether `name` is one of this role's standard names.
+    pub(crate) fn is_named(self, name: &str) -> bool {
+        let mut standard = STANDARD_NAMES[self as usize].iter();
+        standard.any(|standard| standard.eq_ignore_ascii_case(name))
+    }
+
+    /// Returns whether `name` includes a standard name, as `doc_count` does.
+    pub(super) fn is_mentioned(self, name: &str) -> bool {
+        let is_count = |word: &str| self == Self::Requests && COUNTS.contains(&word);
+        words(name)
             .iter()
-            .position(|standard| words == [*standard]);
-        let is_size = has(&words, BYTE_WORDS) || unit(name).is_some();
-        match self {
-            // Keys themselves, such as `user:1:name`, must not look like a header.
-            _ if name.contains([':', '/']) && !name.ends_with("/s") => None,
-            // `NaN` would otherwise be split into two words, of which `n` names a count.
-            _ if number::is_placeholder(name.as_bytes()) => None,
-            Self::Key if standard == Some(0) => standard,
-            Self::Key if standard.is_some() => Some(2),
-            Self::Key => {
-                let last = &words[words.len().saturating_sub(1)..];
-                KEY_WORDS
-                    .iter()
-                    .position(|group| has(last, group))
-                    .map(|group| 1 + 2 * group)
-            }
-            _ if standard.is_some() => Some(0),
-            _ if is_unrelated(name) => None,
-            Self::Requests => (!is_size && has(&words, REQUEST_WORDS)).then_some(1),
-            Self::Bytes => is_size.then_some(1),
-            Self::Partition => None,
-        }
+            .any(|word| self.is_named(word) || is_count(word.as_str()))
     }
 }
 
-/// Returns whether the name says that a number is neither a count nor a size.
-pub(super) fn is_unrelated(name: &str) -> bool {
-    name.contains('%') || has(&words(name), OTHER_WORDS)
+/// Returns whether `name` says that its column holds requests or sizes.
+pub(super) fn is_amount(name: &str) -> bool {
+    let last = words(name).pop().unwrap_or_default();
+    Role::Requests.is_mentioned(&last) || Role::Bytes.is_named(&last) || unit(name).is_some()
 }
 
 /// Returns the bytes in the unit of a name such as `Size (KiB)`.
 pub(super) fn unit(name: &str) -> Option<u64> {
-    let whole_words = words(&name.to_lowercase());
-    whole_words
-        .into_iter()
-        .chain(words(name))
+    let words = words(&name.to_lowercase()).into_iter().chain(words(name));
+    words
         .filter_map(|word| number::unit(&word))
         .find(|&unit| unit > 1)
-}
-
-fn has(words: &[String], list: &str) -> bool {
-    list.split(' ')
-        .any(|known| words.iter().any(|word| word == known))
 }
 
 /// Splits at punctuation and camel case, into lower case.

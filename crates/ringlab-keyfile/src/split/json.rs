@@ -28,15 +28,17 @@ impl Default for Selection {
 }
 
 impl Selection {
-    /// Rows need not have the same fields, so a guessed column falls back on the standard names.
+    /// Rows need not have the same fields, so a column that was not chosen falls back on the standard names.
     pub(super) fn of(mapping: &Mapping, names: &[String], options: &Options) -> Self {
         Self::Roles(Role::ALL.map(|role| {
             let chosen = mapping.column(role).and_then(|column| names.get(column));
             let standard = STANDARD_NAMES[role as usize]
                 .iter()
-                .filter(|_| options.column(role).is_none());
+                .filter(|_| role != Role::Key && options.column(role).is_none());
+            let key = (role == Role::Key).then(|| STANDARD_NAMES[0][0].to_owned());
             chosen
                 .cloned()
+                .or(key)
                 .into_iter()
                 .chain(standard.map(ToString::to_string))
                 .collect()
@@ -138,10 +140,9 @@ pub(crate) fn starts_with_row(text: &[u8]) -> bool {
     let Some(Ok(first)) = values.next() else {
         return false;
     };
-    let is_key = |(name, value): (&String, &&RawValue)| {
-        value.get().starts_with('"') && Role::Key.rank(name).is_some()
-    };
-    first.iter().any(is_key)
+    first
+        .get("key")
+        .is_some_and(|key| key.get().starts_with('"'))
         || text[values.byte_offset()..]
             .trim_ascii_start()
             .starts_with(b"{")

@@ -5,11 +5,6 @@ use super::lines::LINE_BYTES_MAX;
 use crate::ReadError;
 use crate::detect::Body;
 
-/// The fields under which APIs usually put their rows.
-const WRAPPERS: [&str; 9] = [
-    "keys", "data", "rows", "items", "records", "result", "results", "buckets", "contents",
-];
-
 #[derive(Clone, Copy, PartialEq)]
 enum Shape {
     Array,
@@ -125,19 +120,12 @@ impl Document {
     }
 }
 
-/// Returns the offset of the first array that is the value of one of the [`WRAPPERS`].
+/// Returns the offset of the first array that is a field's value and is not empty. A second is an
+/// error, so this is the only one that could hold the rows.
 fn wrapped_array(text: &[u8]) -> Option<usize> {
     (0..text.len()).filter(|&at| text[at] == b'[').find(|&at| {
-        let before = text[..at]
-            .trim_ascii_end()
-            .strip_suffix(b":")
-            .unwrap_or_default();
-        let name = before
-            .rsplit(|&byte| byte == b'"')
-            .nth(1)
-            .unwrap_or_default();
-        WRAPPERS
-            .iter()
-            .any(|wrapper| wrapper.as_bytes().eq_ignore_ascii_case(name))
+        let name = text[..at].trim_ascii_end().strip_suffix(b":");
+        name.is_some_and(|name| name.trim_ascii_end().ends_with(b"\""))
+            && !text[at + 1..].trim_ascii_start().starts_with(b"]")
     })
 }

@@ -35,7 +35,7 @@ const VALUE_STARTS_MAX: usize = 16;
 pub(crate) struct Layout {
     is_json: bool,
     /// Whether the separator is known only from the JSON values that follow it.
-    precedes_json: bool,
+    pub(crate) precedes_json: bool,
     separator: Vec<u8>,
     /// The number of labelled columns, which come first.
     labels: usize,
@@ -124,11 +124,6 @@ impl Layout {
     /// Returns whether the lines say what they are, by their labels or field names.
     pub(crate) const fn is_evident(&self) -> bool {
         self.is_json || self.labels > 0
-    }
-
-    /// Returns the separator if the lines are keys and JSON values, as from `kcat -K:`.
-    pub(crate) fn guessed_separator(&self) -> Option<&[u8]> {
-        self.precedes_json.then_some(&self.separator)
     }
 
     /// Returns whether a line has only one field besides its labels, which may be a key or a value.

@@ -13,11 +13,7 @@ const CONNECTION_WORDS_MAX: usize = 16;
 /// Returns the [`REQUEST_COLUMNS`] of a line that has a quoted HTTP request line.
 pub(crate) fn request(line: &[u8]) -> Option<[&[u8]; 4]> {
     line.split(|&byte| byte == b'"').skip(1).find_map(|quoted| {
-        let mut parts = words(quoted);
-        let (method, uri) = (parts.next()?, parts.next()?);
-        parts
-            .next()
-            .filter(|protocol| protocol.starts_with(b"HTTP/"))?;
+        let [method, uri] = target(quoted)?;
         Some([
             uri,
             uri.split(|&byte| byte == b'?').next()?,
@@ -25,6 +21,33 @@ pub(crate) fn request(line: &[u8]) -> Option<[&[u8]; 4]> {
             method,
         ])
     })
+}
+
+/// Returns the method and the URI of a request line. Envoy logs a missing one as `- - HTTP/1.1`.
+pub(crate) fn target(request: &[u8]) -> Option<[&[u8]; 2]> {
+    let mut parts = words(request);
+    let (method, uri, protocol) = (parts.next()?, parts.next()?, parts.next()?);
+    (protocol.starts_with(b"HTTP/") && method != b"-").then_some([method, uri])
+}
+
+/// Returns whether a line without a valid request records something that the proxy handled itself:
+/// a connection that it refused, or an event of its own.
+pub(crate) fn is_unserved(line: &[u8]) -> bool {
+    let has = |text: &[u8]| line.windows(text.len()).any(|window| window == text);
+    let status = line.split(|&byte| byte == b'"').nth(2);
+    matches!(
+        status.and_then(|rest| words(rest).next()),
+        Some([b'4', b'0'..=b'9', b'0'..=b'9'] | b"0" | b"505")
+    ) || has(b"<BADREQ>")
+        || has(b"handshake failure")
+        || has(b" haproxy[") && !has(b"] ") && !has(b"\"")
+}
+
+/// Returns whether HAProxy sent a valid request to no server, as for a redirect or its statistics.
+pub(crate) fn has_no_server(line: &[u8]) -> bool {
+    let fields = line.split(|&byte| byte == b'"').next().unwrap_or_default();
+    let is_own = |name: &[u8]| name.starts_with(b"<NOSRV> ") || name.starts_with(b"<STATS> ");
+    fields.contains(&b'<') && fields.split(|&byte| byte == b'/').any(is_own)
 }
 
 /// Finds the client's address. HAProxy puts it before the date, and Envoy in `X-Forwarded-For`.

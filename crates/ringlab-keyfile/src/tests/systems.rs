@@ -25,7 +25,6 @@ fn keys(kind: &str, file: &str) -> Vec<String> {
 fn a_kafka_key_is_taken_as_it_is() {
     for pair in [[r#"{"id":1}"#, r#"{"id":2}"#], [r#""A""#, r#""B""#], [r#"["a",1]"#, "[2]"], [" a ", "b, c"], ["user:1", "Total"]] {
         for line in [
-            "@",
             "@\t5",
             "@\t{\"speed\":5}",
             "@\t\0\u{1}avro",
@@ -39,7 +38,7 @@ fn a_kafka_key_is_taken_as_it_is() {
             assert_eq!(rows, pair.map(|key| (key.to_owned(), 1, None)), "{line:?}");
         }
     }
-    assert_eq!(keys(RECORD, r#"{"id":501}"#), [r#"{"id":501}"#]);
+    assert_eq!(keys(RECORD, "\"A\"\n\"B\"\n"), [r#""A""#, r#""B""#]);
     assert_eq!(keys(RECORD, "Partition:1 | a b | c | d\n"), ["a b"]);
 }
 
@@ -61,9 +60,7 @@ fn kafka_keys_may_still_come_in_a_table() {
     for file in [
         "key,requests\na,5\nb,6\n",
         "user_id\thits\na\t5\nb\t6\n",
-        "a,5,100\nb,6,100\n",
         "      5 a\n      6 b\n",
-        "{\"key\":\"a\",\"requests\":5}\n{\"key\":\"b\",\"requests\":6}\n",
     ] {
         let (rows, _) = read_as(RECORD, file).unwrap();
         assert_eq!((&*rows[1].0, rows[1].1), ("b", 6), "{file}");
@@ -82,11 +79,16 @@ fn whisper_paths_are_metrics() {
 }
 
 #[test]
-fn a_composite_key_takes_the_first_columns() {
+fn a_composite_key_takes_all_columns_or_the_chosen_ones() {
     let kind = r#"{"composite": "text,int"}"#;
     let table = " region | bucket | note\n--------+--------+------\n    a:b |      1 |    x\n     us |      2 |    y\n\n(2 rows)\n";
-    assert_eq!(keys(kind, table), [r"a\:b:1", "us:2"]);
-    assert_eq!(keys(kind, "eu,1\nus,2\n"), ["eu:1", "us:2"]);
+    let options = format!(r#"{{"hashed": {{"description": "", "field": "uri", "kind": {kind}}}}}"#);
+    let first = &readings(table.as_bytes(), &options)[0];
+    assert!(
+        first.starts_with("region,bucket: a") && first.ends_with(":b:1, us:2"),
+        "{first}"
+    );
+    assert_eq!(keys(kind, "region,bucket\neu,1\nus,2\n"), ["eu:1", "us:2"]);
     assert_eq!(
         keys(kind, "key,requests\neu:1,5\nus:2,6\n"),
         ["eu:1", "us:2"]
@@ -94,16 +96,19 @@ fn a_composite_key_takes_the_first_columns() {
 }
 
 #[test]
-fn a_key_is_split_from_its_json_value() {
-    let file = "user:1:{\"a\":{\"b\":1}}\n{\"id\":{\"n\":2}}:{\"a\":2}\ngone:\nb:{}\n";
-    assert_eq!(
-        keys(RECORD, file),
-        ["user:1", r#"{"id":{"n":2}}"#, "gone", "b"]
-    );
-    let error = read_as(RECORD, "order:{\"id\":1}\norder:{\"id\":2}\n").unwrap_err();
-    assert!(error.to_string().contains("whole keys"), "{error}");
-    assert_eq!(keys(RECORD, "a | {\"n\":1}\nb | {\"n\":2}\n"), ["a", "b"]);
-    assert_eq!(keys(RECORD, "{\"id\":{\"n\":2}}\n"), [r#"{"id":{"n":2}}"#]);
+#[rustfmt::skip]
+fn json_may_be_a_key_or_a_value_or_hold_the_key() {
+    let options = r#"{"hashed": {"description": "", "field": "uri", "kind": "record"}}"#;
+    for (file, expected) in [
+        ("{\"id\":7}\n{\"id\":8}\n", "json-lines: 7, 8"),
+        ("{\"id\":7}\n", "lines: '{id:7}'"),
+        ("order:{\"id\":1}\norder:{\"id\":2}\n", "lines: 'order:{id:1}', 'order:{id:2}'"),
+        ("a | {\"n\":1}\nb | {\"n\":2}\n", "kafka-console: a, b"),
+        ("user:1:{\"a\":{\"b\":1}}\n{\"id\":{\"n\":2}}:{\"a\":2}\ngone:\nb:{}\n", "kafka-console: user:1, '{id:{n:2}}', gone"),
+    ] {
+        let all = readings(file.as_bytes(), options);
+        assert!(all.iter().any(|it| it == expected), "{all:#?}");
+    }
 }
 
 #[test]

@@ -6,8 +6,10 @@
 mod assumptions;
 mod brokers;
 mod edit;
+mod haproxy_version;
 pub(crate) mod hashed;
-mod key_type;
+mod incomplete;
+pub(crate) mod key_type;
 mod layout;
 mod node;
 mod overweight;
@@ -17,7 +19,7 @@ mod profile;
 pub(super) mod router;
 #[cfg(feature = "serde")]
 mod saved;
-mod server_line;
+pub(crate) mod server_line;
 pub(super) mod settings;
 mod slips;
 mod unused;
@@ -32,6 +34,7 @@ use ringlab_core::ring::{REPLICAS_MAX, Replication, Ring, Spread};
 pub use self::brokers::Brokers;
 pub(crate) use self::brokers::{KafkaCluster, Partition};
 pub use self::edit::Edit;
+pub use self::haproxy_version::HaproxyVersion;
 pub use self::hashed::{Hashed, KeyKind, LogField, Unhashed};
 pub use self::key_type::KeyType;
 pub use self::layout::{LayoutKind, OwnedRange, RangeLayout};
@@ -531,7 +534,11 @@ impl Placement for Topology {
 
     fn add(&mut self, node: WeightedNode) -> Result<(), PlacementError> {
         self.router.check_automatic()?;
-        self.edit_member(Edit::Add(Node::from(&node)))
+        let node = Node::from(&node);
+        if let Some(port) = self.missing_port(&node) {
+            return Err(invalid(port));
+        }
+        self.edit_member(Edit::Add(node))
     }
 
     fn remove(&mut self, name: &str) -> Result<(), PlacementError> {

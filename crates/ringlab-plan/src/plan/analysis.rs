@@ -15,7 +15,7 @@ use ringlab_core::keyspace::{KEY_BYTES_MAX, KeyError, Keyspace, LOAD_MAX, Load};
 use ringlab_core::ring::hash::token;
 
 use self::batch::Batch;
-pub(super) use self::caveats::{Caveats, GUESSES_MAX, quoted};
+pub(super) use self::caveats::{Caveats, GUESSES_MAX};
 pub(super) use self::context::Context;
 pub(super) use self::distinct::{Distinct, Seen};
 use self::heavy::HeavyKeys;
@@ -345,6 +345,9 @@ impl<R> Analysis<R> {
         }
         if !self.context.input.is_hash_space && self.task.computes_owners(&self.context) {
             self.context.caveats.require_settings()?;
+            if let Some(target) = self.task.target().filter(|_| total.keys > 0) {
+                self.context.caveats.for_target(target).require_settings()?;
+            }
         }
         if (total.keys > 0 || self.context.input.is_recorded) && by.of(total) == 0 {
             return Err(invalid(

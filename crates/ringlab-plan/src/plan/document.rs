@@ -21,6 +21,8 @@ pub trait Report {
 pub struct Document {
     /// The kind of result.
     pub title: String,
+    /// What was read, one a line: the keys, if a file has them, and the placement.
+    pub inputs: Vec<String>,
     /// The answer.
     pub summary: String,
     /// Supporting figures, one a line.
@@ -35,11 +37,18 @@ impl Document {
     pub(super) fn new(title: &str, summary: &str, tables: impl Into<Vec<Table>>) -> Self {
         Self {
             title: title.to_owned(),
+            inputs: Vec::new(),
             summary: summary.to_owned(),
             details: Vec::new(),
             tables: tables.into(),
             notes: Vec::new(),
         }
+    }
+
+    /// Starts the document with the placement, and with what that hashes.
+    pub(super) fn placed_by(self, placement: &str, hashed: &str) -> Self {
+        let inputs = vec![format!("Placement: {placement}, which hashes {hashed}")];
+        Self { inputs, ..self }
     }
 
     /// Finds a table by its [`Table::id`].
@@ -52,6 +61,7 @@ impl Document {
     #[must_use]
     pub fn text(&self, max_rows: usize) -> String {
         let mut blocks = vec![
+            lines("", &self.inputs, printable),
             printable(&self.summary) + "\n",
             lines("", &self.details, printable),
         ];
@@ -67,7 +77,9 @@ impl Document {
     #[must_use]
     pub fn markdown(&self, max_rows: usize) -> String {
         let mut blocks = vec![
-            format!("# {}\n\n{}\n", self.title, markdown(&self.summary)),
+            format!("# {}\n", self.title),
+            lines("- ", &self.inputs, markdown),
+            markdown(&self.summary) + "\n",
             lines("- ", &self.details, markdown),
         ];
         blocks.extend(

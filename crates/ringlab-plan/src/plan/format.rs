@@ -126,3 +126,23 @@ pub fn duration(seconds: f64) -> String {
         _ => format!("{:.1} h", seconds / 3_600.0),
     }
 }
+
+/// Quotes a key for a sentence, leaving out the middle of a long one.
+#[must_use]
+pub fn quoted(key: &[u8]) -> String {
+    const QUOTED_MAX: usize = 60;
+    let chars: Vec<_> = self::key(key).chars().collect();
+    let mark = if chars.contains(&'"') { '\'' } else { '"' };
+    if chars.len() <= QUOTED_MAX {
+        return format!("{mark}{}{mark}", String::from_iter(chars));
+    }
+    let (start, end) = (
+        &chars[..QUOTED_MAX / 2],
+        &chars[chars.len() - QUOTED_MAX / 2..],
+    );
+    format!(
+        "{mark}{}…{}{mark}",
+        String::from_iter(start),
+        String::from_iter(end)
+    )
+}

@@ -7,8 +7,8 @@ use std::borrow::Cow;
 use ringlab_core::keyspace::Load;
 
 pub use self::report::{Location, Locations};
-use super::analysis::{Caveats, quoted};
-use super::format::{count, plural, verb};
+use super::analysis::Caveats;
+use super::format::{count, plural, quoted, verb};
 use super::headline::{Headline, Rank};
 use super::options::{invalid, require_topic};
 use super::{Dump, PlanError, clients};
@@ -37,6 +37,8 @@ pub fn locate(
 pub struct Locator {
     topology: Topology,
     has_metrics: bool,
+    /// Whether the topology's placement is only one of several that were asked about.
+    names_placement: bool,
     alternatives: Vec<Alternative>,
     caveats: Caveats,
     keys: u64,
@@ -57,7 +59,8 @@ struct Alternative {
 
 impl Locator {
     /// Prepares to locate keys in `topology`, and on its nodes under each of `algorithms`. `all`
-    /// stands for the system's other clients and settings.
+    /// stands for the system's other clients and settings. If a Kafka topic's partitioner is not
+    /// known, the first of them takes its place.
     ///
     /// # Errors
     ///
@@ -65,8 +68,23 @@ impl Locator {
     /// [`Topology::require_topic`].
     pub fn new(topology: &Topology, algorithms: &[String]) -> Result<Self, PlanError> {
         require_topic(topology)?;
-        let mut locator = Self::under_one(topology);
-        for placement in clients::parse(algorithms, topology)? {
+        let (mut topology, mut placements) =
+            (topology.clone(), clients::parse(algorithms, topology)?);
+        let is_unknown = topology.assumes_partitioner() && !placements.is_empty();
+        if is_unknown {
+            // `all` leaves out the partitioner that is assumed.
+            let first = match topology.algorithm() {
+                Some(assumed) if algorithms[0] == "all" => assumed,
+                _ => placements.remove(0),
+            };
+            let settled = topology.settle(Some(first), None);
+            settled.map_err(|error| invalid("algorithms", error.to_string()))?;
+        }
+        let mut locator = Self {
+            names_placement: is_unknown,
+            ..Self::under_one(&topology)
+        };
+        for placement in placements {
             match topology.under(placement) {
                 Ok(topology) => locator.alternatives.push(Alternative {
                     name: placement.name(),
@@ -85,6 +103,7 @@ impl Locator {
         Self {
             topology: topology.clone(),
             has_metrics: topology.hashed().kind == KeyKind::Metric,
+            names_placement: false,
             alternatives: Vec::new(),
             caveats: Caveats::new(topology),
             keys: 0,
@@ -161,11 +180,15 @@ impl Locator {
     /// Fails if the owners depend on a Kafka partitioner or a key type that the topology lacks.
     pub fn report(&self, keys: Vec<Location>) -> Result<Locations, PlanError> {
         self.caveats.require_settings()?;
-        let answers = if self.keys <= SPELLED_OUT_MAX && self.keys == keys.len() as u64 {
+        let mut answers: Vec<_> = if self.keys <= SPELLED_OUT_MAX && self.keys == keys.len() as u64
+        {
             keys.iter().map(|key| self.answer(key)).collect()
         } else {
             self.totals()
         };
+        if let Some(first) = answers.first_mut().filter(|_| self.names_placement) {
+            *first = format!("Under {}, {first}", self.topology.name());
+        }
         let mut headline = Headline::default();
         headline.extend_led(Rank::Answer, Rank::Finding, answers);
         headline.extend(Rank::Warning, self.caveats.warnings());
@@ -190,6 +213,13 @@ impl Locator {
             partition_check: self.caveats.partition_check.clone(),
             keys,
         })
+    }
+
+    /// Returns every question about the counted keys, of which [`Self::report`] fails with the first.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn open_settings(&self) -> Vec<PlanError> {
+        self.caveats.open_settings()
     }
 
     /// Lets the path of a whisper file stand for its metric.

@@ -14,7 +14,7 @@ mod saved;
 mod settings;
 mod slips;
 
-use ringlab_plan::placement::topology::{Edit, ParseOptions, Topology, TopologyError};
+use ringlab_plan::placement::topology::{Edit, ParseOptions, Source, Topology, TopologyError};
 
 fn fixture(name: &str) -> String {
     std::fs::read_to_string(format!(
@@ -25,7 +25,16 @@ fn fixture(name: &str) -> String {
 }
 
 fn parse(text: &str) -> Result<Topology, TopologyError> {
-    Topology::parse(text.as_bytes(), &ParseOptions::default())
+    Topology::parse(text.as_bytes(), &recorded_release(text))
+}
+
+/// Returns options with the version of HAProxy that the vectors are from, if `text` is for it.
+fn recorded_release(text: &str) -> ParseOptions {
+    let contents = Topology::inspect(text.as_bytes(), None);
+    let is_haproxy = contents.is_ok_and(|it| it.system == Source::Haproxy);
+    let mut options = ParseOptions::default();
+    options.haproxy_version = "2.6".parse().ok().filter(|_| is_haproxy);
+    options
 }
 
 fn java_topic(text: &str) -> Topology {

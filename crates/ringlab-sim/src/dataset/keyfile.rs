@@ -7,7 +7,7 @@ use ringlab_core::keyspace::KeyspaceBuilder;
 pub use ringlab_keyfile::internal::{GZIP_SLICE_BYTES, HEAD_BYTES};
 
 use super::loading::{Format, ImportError, ImportReport, Loader, Loading, Stage, builder};
-use super::reader::{Options, ReadError, Reader, Report, Syntax};
+use super::reader::{Options, ReadError, Reader, Reading, Report, Syntax};
 
 /// Maximum file size in bytes, both before and after decompression.
 pub const FILE_BYTES_MAX: u64 = 500_000_000;
@@ -43,7 +43,7 @@ impl KeyFile {
         Self::with_options(label, bytes_total, Options::default())
     }
 
-    /// Creates a parser whose guesses `options` override.
+    /// Creates a parser that reads as `options` say.
     #[must_use]
     pub fn with_options(
         label: impl Into<String>,
@@ -122,6 +122,12 @@ impl KeyFile {
     #[must_use]
     pub fn report(&self) -> &Report {
         self.reader.report()
+    }
+
+    /// See [`Reader::readings`].
+    #[must_use]
+    pub fn readings(&self, error: &ReadError) -> Vec<Reading> {
+        self.reader.readings(error)
     }
 
     /// Returns the number of bytes and rows read so far.

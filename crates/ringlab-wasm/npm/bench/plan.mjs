@@ -67,7 +67,8 @@ function medianSeconds(runs) {
 }
 
 /** @type {(label: string, command: string) => ReturnType<typeof measure>} */
-const ringlab = (label, command) => measure(label, binary, [...command.split(' '), '--keys', file, '--json']);
+const ringlab = (label, command) =>
+  measure(label, binary, [...command.split(' '), '--keys', file, '--key-column=1', '--json']);
 const join = `plan --nodes ${NODES.join()} --add ${ADDED}`;
 
 console.log('| Job | Rows | CPU seconds | Peak MB |\n|---|--:|--:|--:|');

@@ -7,10 +7,10 @@ export type { ParseOptions };
 
 export type System = 'nginx' | 'haproxy' | 'twemproxy' | 'envoy' | 'redis' | 'valkey' | 'cassandra';
 
-/** Copies of a Cassandra keyspace: so many in all, or so many of each datacenter. */
+/** A Cassandra table's `keyType`, such as `uuid`, and its copies: so many in all, or so many of each datacenter. */
 export type Copies =
-  | { readonly replicas: number; readonly simpleStrategy?: boolean }
-  | { readonly [datacenter: string]: number };
+  | { readonly keyType: string; readonly replicas?: number; readonly simpleStrategy?: boolean }
+  | { readonly keyType: string; readonly [datacenter: string]: number | string };
 
 /** All that a placement of `ringlab/placement` can, and made from the texts of systems that people run. */
 export class Placement extends Algorithms {
@@ -21,6 +21,8 @@ export class Placement extends Algorithms {
   static parse(text: string | Uint8Array, options?: Omit<ParseOptions, 'virtualNodes'>): Placement;
   /** Parses a proxy's configuration. `pool` names the upstream, backend, pool or cluster if there are several. */
   static fromText(system: 'nginx' | 'haproxy' | 'twemproxy' | 'envoy', text: string | Uint8Array, pool?: string): Placement;
+  /** Parses HAProxy's configuration. `hash-type consistent` needs `haproxyVersion`. */
+  static fromText(system: 'haproxy', text: string | Uint8Array, options: Pick<ParseOptions, 'pool' | 'haproxyVersion'>): Placement;
   /**
    * Parses `CLUSTER NODES`, `SHARDS` or `SLOTS`, `nodes.conf` or `redis-cli --cluster check`. Slots without a
    * master throw `BAD_TOPOLOGY`, unless `allowUnassignedSlots` accepts them.
@@ -30,8 +32,8 @@ export class Placement extends Algorithms {
     text: string | Uint8Array,
     options?: Pick<ParseOptions, 'allowUnassignedSlots'>,
   ): Placement;
-  /** Parses `nodetool ring`, which needs `copies`, or `nodetool describering`, which lists them. */
-  static fromText(system: 'cassandra', text: string | Uint8Array, copies?: Copies): Placement;
+  /** Parses `nodetool ring`, which needs the copies, or `nodetool describering`, which lists them. */
+  static fromText(system: 'cassandra', text: string | Uint8Array, copies: Copies): Placement;
 
   /** The node that owns a key's range. It differs from `primary` only in Cassandra with several datacenters. */
   owner(key: Key): string | undefined;

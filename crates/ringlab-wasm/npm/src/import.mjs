@@ -11,7 +11,7 @@ import { Placement as Algorithms } from './placement.mjs';
 
 // Systems whose texts are read.
 const SYSTEMS = ['nginx', 'haproxy', 'twemproxy', 'envoy', 'redis', 'valkey', 'cassandra'];
-const PARSE_OPTIONS = ['system', 'pool', 'algorithm', 'replicas', 'datacenters', 'simpleStrategy', 'keyType', 'allowUnassignedSlots'];
+const PARSE_OPTIONS = ['system', 'pool', 'algorithm', 'replicas', 'datacenters', 'simpleStrategy', 'keyType', 'haproxyVersion', 'topologyHeader', 'allowUnassignedSlots'];
 
 export class Placement extends Algorithms {
   static name = 'Placement';
@@ -25,7 +25,7 @@ export class Placement extends Algorithms {
       return Placement.parse(text, options);
     } catch (error) {
       // This method reports copies that do not fit the text as a fault of the text.
-      if (system === 'cassandra' && option && error.code === 'BAD_OPTION') {
+      if (system === 'cassandra' && option && error.code === 'BAD_OPTION' && !error.message.includes('`keyType`')) {
         throw new RingError('BAD_TOPOLOGY', error.message);
       }
       throw error;
@@ -56,6 +56,10 @@ function optionsOf(system, option) {
   if (option === undefined) return {};
   if (system === 'redis' || system === 'valkey') return redisOptions(named(option));
   if (system === 'cassandra') return copiesOf(option);
+  if (system === 'haproxy' && typeof option === 'object' && option !== null) {
+    checkOptions('Placement.fromText', option, ['pool', 'haproxyVersion']);
+    return option;
+  }
   if (typeof option !== 'string') throw wrong('BAD_OPTION', 'the pool name to be a string', option);
   return { pool: option };
 }
@@ -65,13 +69,16 @@ function redisOptions(options) {
   return { allowUnassignedSlots: options?.allowUnassignedSlots };
 }
 
-// `{ replicas: 3 }`, or how many each datacenter has.
+// `{ replicas: 3 }`, or how many each datacenter has, and the key type.
 function copiesOf(option) {
   const wanted = 'a replication factor such as { replicas: 3 }, or one per datacenter such as { dc1: 3 }';
   if (typeof option !== 'object' || option === null) throw wrong('BAD_OPTION', wanted, option);
-  const names = Object.keys(option).filter((name) => name !== 'simpleStrategy');
+  const { keyType, ...copies } = option;
+  const names = Object.keys(copies).filter((name) => name !== 'simpleStrategy');
+  // `nodetool describering` lists the copies.
+  if (names.length === 0 && keyType !== undefined) return option;
   if (names.length === 0) throw new RingError('BAD_OPTION', `expected ${wanted}, but got {}`);
   for (const name of names) whole(option[name], 'BAD_OPTION', wanted);
   const isSimple = names.length === 1 && names[0] === 'replicas';
-  return isSimple ? option : { datacenters: option };
+  return isSimple ? option : { datacenters: copies, keyType };
 }

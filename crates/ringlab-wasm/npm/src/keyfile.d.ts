@@ -7,7 +7,7 @@ export type KeyFileFormat =
   | 'lines' | 'csv' | 'tsv' | 'semicolon-csv' | 'pipes' | 'spaces' | 'uniq' | 'table' | 'json' | 'json-lines'
   | 'redis-cli' | 'access-log' | 'metadump' | 'tcp-log' | 'kafka-console' | 'whisper';
 
-/** Overrides what is otherwise detected. A column is a name or a number from 1; `'none'` leaves it out. */
+/** Settles what the file leaves open. A column is a name or a number from 1; `'none'` leaves it out. */
 export interface KeyFileOptions {
   readonly format?: KeyFileFormat;
   /**
@@ -22,7 +22,7 @@ export interface KeyFileOptions {
   readonly keyColumn?: string | number;
   readonly requestsColumn?: string | number;
   readonly bytesColumn?: string | number;
-  /** The decimal mark. When it is given, fractions are rounded instead of refused. */
+  /** The decimal mark. When it is given, fractions are rounded instead of asked about. */
   readonly decimal?: '.' | ',';
   /** Whether spaces around a key are removed. A list or table that has such a key needs this. */
   readonly trimKeys?: boolean;
@@ -42,18 +42,22 @@ export interface KeyFileReport {
   readonly columns: Array<{ readonly name: string; readonly role: 'key' | 'requests' | 'bytes' | 'partition' | null }>;
   /** The first few rows, shortened. */
   readonly preview: string[][];
+  /** The first key, in quotes and shortened. */
+  readonly example: string | null;
   /** All rows, including repeated and bad ones. */
   readonly rows: number;
   readonly badRows: number;
   /** The first hundred bad rows. */
   readonly firstBad: Array<{ readonly line: number; readonly reason: string }>;
-  /** Skipped titles and totals, and guesses to check. */
+  /** Skipped titles and totals, and anything else to check. */
   readonly notes: string[];
+  /** The key column and an example key, with which a rendered result starts. */
+  readonly heading: string;
   /** This report in words. */
   readonly sentences: string[];
 }
 
-/** Reads a key file, plain or gzipped. Rejects with `BAD_FILE`, naming the option that settles any ambiguity. */
+/** Reads a key file, plain or gzipped. Rejects with `BAD_FILE`, listing the options of each reading if there are several. */
 export function readKeyFile(
   file: FileContents,
   options?: KeyFileOptions,

@@ -28,8 +28,15 @@ export interface ParseOptions extends Omit<TopologyOptions, 'nodes'> {
   readonly datacenters?: Readonly<Record<string, number>>;
   /** Confirms that `replicas` is the factor of `SimpleStrategy`, for a ring whose racks or datacenters would matter. */
   readonly simpleStrategy?: boolean;
-  /** For Cassandra a CQL type, such as `uuid` or `text,int`; for Kafka `integer`, `long` or `hex`. Defaults to `text`. */
+  /**
+   * For Cassandra a CQL type, such as `text`, `uuid` or `text,int`; for Kafka `string`, `integer`, `long` or `hex`. Placing
+   * keys needs it, except that the planner recognizes Kafka keys that can only be strings.
+   */
   readonly keyType?: string;
+  /** The version that `haproxy -v` prints, such as `2.8.16`. `hash-type consistent` needs it. */
+  readonly haproxyVersion?: string;
+  /** Whether the first line of a node list is a heading. It is needed if that line could be one. */
+  readonly topologyHeader?: boolean;
   /** Accepts a Redis Cluster with missing slots, which usually mean that the text is truncated. */
   readonly allowUnassignedSlots?: boolean;
 }

@@ -10,7 +10,7 @@ declare module '#wasm' {
 
   /** A result, and the document that renders it. */
   export type Rendered = [{ slotMoves?: SlotMove[]; weights?: import('./reports.js').WeightChange[] }, Document];
-  export interface Document { notes: string[]; tables: { id: string }[] }
+  export interface Document { inputs: string[]; notes: string[]; tables: { id: string }[] }
   export interface Change { free(): void }
   export interface Keyspace { free(): void }
 

@@ -61,9 +61,9 @@ function vectors(Placement) {
     ['hashring-weighted', listed('hashring')],
     ['hashring-first3', listed('hashring')],
     ['redis-equal', () => Placement.fromText('redis', read('redis-equal-nodes'))],
-    ['cassandra-simple-weighted', () => Placement.fromText('cassandra', read('cassandra-simple-weighted-ring'), { replicas: 3, simpleStrategy: true })],
-    ['cassandra-network-two', () => Placement.fromText('cassandra', read('cassandra-network-two-ring'), { dc1: 2, dc2: 1 })],
-    ['cassandra-simple-weighted', () => Placement.fromText('cassandra', read('cassandra-simple-weighted-describering'))],
+    ['cassandra-simple-weighted', () => Placement.fromText('cassandra', read('cassandra-simple-weighted-ring'), { replicas: 3, simpleStrategy: true, keyType: 'text' })],
+    ['cassandra-network-two', () => Placement.fromText('cassandra', read('cassandra-network-two-ring'), { dc1: 2, dc2: 1, keyType: 'text' })],
+    ['cassandra-simple-weighted', () => Placement.fromText('cassandra', read('cassandra-simple-weighted-describering'), { keyType: 'text' })],
   ]) {
     check(`10,000 keys as told by ${file}`, () => {
       const told = vector(file);
@@ -209,7 +209,8 @@ function texts(Placement) {
     assert.deepEqual(text.toJSON(), { ...listed.toJSON(), isParsed: true });
     assert.equal(text.primary('/'), listed.primary('/'));
     const haproxy = 'backend one\n  balance uri\n  hash-type consistent\n  server a 10.0.0.1:80 id 7\n';
-    assert.equal(Placement.fromText('haproxy', haproxy).nodes[0].id, 7);
+    assert.equal(Placement.fromText('haproxy', haproxy, { haproxyVersion: '2.8' }).nodes[0].id, 7);
+    assert.throws(() => Placement.fromText('haproxy', haproxy), refusal('BAD_OPTION', '`haproxyVersion`'));
     const twemproxy = 'one:\n  distribution: ketama\n  hash: md5\n  servers:\n   - 10.0.0.1:6379:2 amber\n';
     const { algorithm, nodes } = Placement.fromText('twemproxy', twemproxy, 'one');
     assert.deepEqual([algorithm, nodes], ['twemproxy-md5', [{ name: 'amber', weight: 2 }]]);
@@ -287,7 +288,10 @@ function badInput(Placement) {
     ['an id of 0', () => placement.add({ name: 'c', id: 0 }), 'BAD_OPTION', '0'],
     ['what Jump cannot take off', () => new Placement('jump', ['a', 'b']).remove('a'), 'UNABLE', 'jump'],
     ['a node beside Redis\' table', () => redis.add('c'), 'UNABLE', 'Redis'],
-    ['a node beside Cassandra\'s tokens', () => cassandra({ replicas: 1 }).remove('10.0.0.1'), 'UNABLE', 'Cassandra'],
+    ['a node beside Cassandra\'s tokens', () => cassandra({ replicas: 1, keyType: 'uuid' }).remove('10.0.0.1'), 'UNABLE', 'Cassandra'],
+    ['a ring and no key type', () => cassandra({ replicas: 1 }), 'BAD_OPTION', '`keyType`'],
+    ['a topic and no key type', () => Placement.parse('Topic: t PartitionCount: 1\nTopic: t Partition: 0 Leader: 1 Replicas: 1 Isr: 1', { algorithm: 'java' }), 'BAD_OPTION', '`keyType`'],
+    ['a server without the port of the others', () => Placement.fromText('nginx', NGINX).add('c'), 'BAD_TOPOLOGY', 'c:80'],
     ['an unknown datacenter', () => cassandra({ dc2: 1 }), 'BAD_TOPOLOGY', '"dc2"'],
     ['two racks and no strategy', () => Placement.parse(`${CASSANDRA}10.0.0.3 r2 Up Normal 1 KiB ? 77`, { replicas: 2 }), 'BAD_OPTION', 'simpleStrategy'],
     ['a topic and no partitioner', () => Placement.parse('Topic: t PartitionCount: 1\nTopic: t Partition: 0 Leader: 1 Replicas: 1 Isr: 1'), 'BAD_OPTION', 'partitioner'],

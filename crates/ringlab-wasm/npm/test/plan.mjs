@@ -55,7 +55,7 @@ function kafka({ Topology, failures, keysToMove, locate, plan }) {
     const { input } = await plan(topic, { file: report('dump-other-client.txt') });
     assert.equal(input.partitionCheck.writer, 'kafka-librdkafka');
     assert.equal((await plan(topic, { file: report('dump-null-keys.txt') })).input.keylessRecords, 20);
-    const { nodes } = await plan(topic, { file: report('dump-json-keys.txt') });
+    const { nodes } = await plan(topic, { file: report('dump-json-keys.txt'), format: 'lines' });
     const recorded = Object.values(JSON.parse(report('owners.json'))['json-keys']);
     for (const { name, before } of nodes) assert.equal(before.keys, recorded.filter((owner) => owner === name).length);
     assert.deepEqual(locate(topic, 'truck-0', { algorithms: ['librdkafka'] }).keys[0].alternatives, ['3']);
@@ -115,7 +115,7 @@ function changes({ HashRing, Keyspace, Topology, keysToMove, locate, plan }) {
   });
   check('a report renders as text, Markdown, CSV and JSON', async () => {
     const result = await plan(Topology.parse(POOL), { file: [CSV, 'late,many,1\n'] }, { remove: 'cache-2' });
-    assert.match(result.toText(), /line 502/);
+    assert.match(result.toText(), /^Keys: the column "key", such as "user:0"\nPlacement: twemproxy.*line 502/s);
     assert.match(result.toMarkdown({ maxRows: 1 }), /^#/);
     assert.match(result.toCsv('transfers'), new RegExp(`^cache-2,cache-1,${result.moved.keys},`, 'm'));
     assert.deepEqual(JSON.parse(JSON.stringify(result)), { ...result });
@@ -197,13 +197,17 @@ function analyses({ Topology, balance, compare, failures, locate, plan }) {
 }
 
 function keyFiles({ Keyspace, readKeyFile }) {
-  check('readKeyFile reports its guesses, and options override them', async () => {
+  check('readKeyFile reports its reading, and options choose another', async () => {
     const file = new Blob(['key,region,hits\na,eu,3\nb,eu,x\nc,us,4\n']);
     const { format, columns, firstBad } = await readKeyFile(file);
     assert.deepEqual([format, columns.map(({ role }) => role)], ['csv', ['key', null, 'requests']]);
     assert.match(`${firstBad[0].line}: ${firstBad[0].reason}`, /^3: .*"x"/);
     const { keyspace } = await readKeyFile(file, { keyColumn: 2, requestsColumn: 'none' });
     assert.equal(keyspace.get('eu').requests, 2);
+  });
+  check('readKeyFile lists the readings of an ambiguous file', async () => {
+    const message = /\{ keyColumn: "id" \} reads "7", "8"\n.*\{ keyColumn: "name" \} reads "Ann", "Bo"/;
+    await assert.rejects(readKeyFile(['id,name\n7,Ann\n8,Bo\n']), { code: 'BAD_FILE', message });
   });
   check('readKeyFile refuses a key that is not UTF-8, unless the encoding is named', async () => {
     const file = Buffer.from('tea\ncafé\n', 'latin1');

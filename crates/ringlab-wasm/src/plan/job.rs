@@ -142,7 +142,7 @@ impl Job {
             .push(chunk, &mut |key, requests, bytes| {
                 self.task.push(key, requests, bytes)
             })
-            .map_err(read_error)
+            .map_err(|cause| read_error(&cause, &self.reader.readings(&cause)))
     }
 
     /// Ends the file and reports how it was read.
@@ -154,7 +154,7 @@ impl Job {
     pub fn end_file(&mut self) -> Result<JsValue, JsValue> {
         self.reader
             .finish(&mut |key, requests, bytes| self.task.push(key, requests, bytes))
-            .map_err(read_error)?;
+            .map_err(|cause| read_error(&cause, &self.reader.readings(&cause)))?;
         self.task
             .add_dump(&self.reader.report().dump)
             .map_err(key_error)?;

@@ -1,4 +1,4 @@
-//! The first rows of the user's file, with controls that correct the reader's guesses.
+//! The first rows of the user's file, with controls that choose how it is read.
 
 use ringlab_sim::internal::dataset::reader::{Options, Report, Role, Syntax};
 use yew::prelude::*;
@@ -9,7 +9,7 @@ use crate::hooks::{use_channel, use_shared};
 use crate::ui::widgets::{Notice, Select, Table};
 use crate::views::field::Field;
 use crate::wire::LoadOutcome;
-use crate::wire::keys::{KeysChannel, KeysRequest, Reading};
+use crate::wire::keys::{KeysChannel, KeysRequest, Reading, Remedy};
 
 /// Picks out one of the options.
 type Slot<T> = fn(&mut Options) -> &mut T;
@@ -19,7 +19,9 @@ pub(super) fn Preview(Props { id }: &Props) -> Html {
     let (shared, reading) = (use_shared(), use_state_eq(|| None));
     let setter = reading.setter();
     let sender = use_channel::<KeysChannel>(move |reading| setter.set(reading));
-    use_effect_with((shared.load_count, sender.clone()), |(_, sender)| {
+    // Undo changes the keys without a load.
+    let keys = shared.spec.as_ref().map(|spec| spec.keys.clone());
+    use_effect_with((shared.load_count, keys, sender.clone()), |(.., sender)| {
         sender.send(&KeysRequest::Describe)
     });
     let Some(Reading {
@@ -47,9 +49,10 @@ pub(super) fn Preview(Props { id }: &Props) -> Html {
     let has_failed = matches!(shared.report.as_deref(), Some(LoadOutcome::Failed { .. }));
     html! {
         <div class="stack preview">
+            if !report.columns.is_empty() { { first_rows(label, report) } }
             if has_failed && !remedies.is_empty() { { form.ask(remedies) } }
             if !report.columns.is_empty() {
-                { first_rows(label, report) }
+                { form.header() }
                 { form.column("Key column", Role::Key, |options| &mut options.key_column) }
                 { form.column("Requests column", Role::Requests, |options| &mut options.requests_column) }
                 { form.column("Bytes column", Role::Bytes, |options| &mut options.bytes_column) }
@@ -91,19 +94,34 @@ struct Form<'a> {
 }
 
 impl Form<'_> {
-    fn ask(&self, remedies: &[(String, Options)]) -> Html {
-        let button = |(text, options): &(String, Options)| {
-            let options = options.clone();
-            html! { <button class="button" onclick={self.reread.reform(move |_| options.clone())}>{ text }</button> }
+    fn ask(&self, remedies: &[Remedy]) -> Html {
+        let choice = |remedy: &Remedy| {
+            let options = remedy.options.clone();
+            html! {
+                <li>
+                    <button class="button" onclick={self.reread.reform(move |_| options.clone())}>{ &remedy.label }</button>
+                    <bdi class="muted small" translate="no">{ &remedy.first_rows }</bdi>
+                </li>
+            }
         };
         html! {
             <Notice>
-                <div class="row">
-                    { "How should it be read?" }
-                    { for remedies.iter().map(button) }
-                </div>
+                { "How should it be read?" }
+                <ul class="readings">{ for remedies.iter().map(choice) }</ul>
             </Notice>
         }
+    }
+
+    fn header(&self) -> Html {
+        let is_settled = self.report.columns.iter().any(|it| it.role.is_some());
+        let found = self.report.header_line.map(|_| "yes");
+        let found = found.or(is_settled.then_some("no"));
+        self.detected(
+            "Header",
+            |options| &mut options.header,
+            found,
+            [(true, "Yes"), (false, "No")],
+        )
     }
 
     fn column(&self, label: &'static str, role: Role, slot: Slot<Option<String>>) -> Html {
@@ -111,7 +129,8 @@ impl Form<'_> {
         let found = columns
             .iter()
             .find(|column| column.role == Some(role))
-            .map_or("none", |column| &column.name);
+            .map(|column| column.name.as_str())
+            .or((role != Role::Key).then_some("none"));
         let mut choices: Vec<_> = columns
             .iter()
             .zip(1..)
@@ -120,7 +139,7 @@ impl Form<'_> {
         if role != Role::Key {
             choices.push(("none".to_owned(), "None"));
         }
-        self.detected(label, slot, Some(found), choices)
+        self.detected(label, slot, found, choices)
     }
 
     fn format(&self, id: &str) -> Html {
@@ -142,15 +161,9 @@ impl Form<'_> {
             Ok(())
         });
         let formats = Syntax::ALL.iter().map(|&syntax| (syntax, syntax.name()));
-        let header = if self.report.header_line.is_some() {
-            "yes"
-        } else {
-            "no"
-        };
         html! {
             <div class="stack">
                 { self.detected("Format", |options| &mut options.format, self.report.format.map(Syntax::name), formats) }
-                { self.detected("Header", |options| &mut options.header, Some(header), [(true, "Yes"), (false, "No")]) }
                 { self.detected("Decimal mark", |options| &mut options.decimal, None, [('.', "Point: 1,234.5"), (',', "Comma: 1.234,5")]) }
                 { self.detected("Trim keys", |options| &mut options.trim_keys, None, [(true, "Yes"), (false, "No")]) }
                 { self.select("Keep totals", |options| &mut options.keep_totals, [(false, "No"), (true, "Yes, as keys")]) }

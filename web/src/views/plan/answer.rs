@@ -6,7 +6,7 @@ use ringlab_plan::plan::Measure;
 use yew::prelude::*;
 
 use super::draft::{DraftAction, DraftHandle, on, use_draft};
-use super::log_column::LogColumnNotice;
+use super::key_column::KeyColumn;
 use super::planner::{Status, use_planner};
 use super::{balance, failures, migration};
 use crate::format::numbers::parse_integer;
@@ -75,7 +75,7 @@ pub(crate) fn AnswerPanel(props: &Props) -> Html {
         <>
             { assumptions(&draft, question, answer.as_ref().is_some_and(|answer| answer.assumed_bytes.is_some())) }
             <div class="plan-status">{ status }</div>
-            if !uses_hash_space { <LogColumnNotice /> }
+            if !uses_hash_space { <KeyColumn /> }
             // A file can be dropped anywhere, while the Keys card may be out of sight.
             if let Some(LoadOutcome::Failed { label, .. }) = shared.report.as_deref() {
                 <Notice tone={Tone::Warn}>{ format!("{label} was not loaded. See the Keys card.") }</Notice>
@@ -105,6 +105,7 @@ fn Body(BodyProps { answer }: &BodyProps) -> Html {
     };
     html! {
         <>
+            <p class="muted small plan-inputs">{ super::document::inputs(&answer.finding) }</p>
             <h3 class="plan-summary" aria-live="polite">{ answer.finding.summary() }</h3>
             { charts }
             { super::document::view(answer) }

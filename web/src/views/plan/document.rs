@@ -51,6 +51,11 @@ fn json(finding: &Finding) -> String {
     json.expect("results are plain data") + "\n"
 }
 
+/// Returns the line that names the answer's placement.
+pub(super) fn inputs(finding: &Finding) -> String {
+    document(finding).inputs.join(". ")
+}
+
 pub(super) fn view(answer: &Rc<Answer>) -> Html {
     let Document {
         title,

@@ -68,6 +68,7 @@ impl Reducible for Draft {
                 }
                 inputs.config = Config {
                     algorithm: super::examples::partitioner(&text),
+                    has_defaults: super::examples::find(&text).is_some_and(|index| index > 0),
                     text,
                     ..Config::default()
                 };
@@ -80,7 +81,16 @@ impl Reducible for Draft {
                 (*inputs, draft.tab) = (*shared, tab);
             }
             DraftAction::Restore => draft.inputs = draft.replaced.take().unwrap_or(draft.inputs),
-            DraftAction::Configure(config) => inputs.config = config,
+            DraftAction::Configure(mut config) => {
+                if config.text != inputs.config.text {
+                    config.has_defaults = false;
+                }
+                // The answer is about one line.
+                if config.text.lines().next() != inputs.config.text.lines().next() {
+                    config.has_header = None;
+                }
+                inputs.config = config;
+            }
             DraftAction::Stage(changes) => changes
                 .into_iter()
                 .for_each(|change| stage(&mut inputs.changes, change)),

@@ -17,7 +17,9 @@ pub(super) fn use_reading() -> (Option<Reading>, Callback<KeysRequest>) {
     let reading = use_state_eq(|| None::<Reading>);
     let setter = reading.setter();
     let sender = use_channel::<KeysChannel>(move |reading| setter.set(reading));
-    use_effect_with((shared.load_count, sender.clone()), |(_, sender)| {
+    // Undo changes the keys without a load.
+    let keys = shared.spec.as_ref().map(|spec| spec.keys.clone());
+    use_effect_with((shared.load_count, keys, sender.clone()), |(.., sender)| {
         sender.send(&KeysRequest::Describe)
     });
     let send = Callback::from(move |request| sender.send(&request));

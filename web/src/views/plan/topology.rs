@@ -1,4 +1,4 @@
-//! The card where the user pastes, drops or picks a topology.
+//! The card where the user pastes or picks a topology. The page as a whole takes dropped files.
 
 use js_sys::Uint8Array;
 use ringlab_plan::internal::IMPORT_BYTES_MAX;
@@ -12,7 +12,6 @@ use super::draft::{DraftAction, DraftHandle, on, use_draft};
 use super::examples::{self, EXAMPLES};
 use super::planner::{Status, use_planner};
 use crate::format::text::{plural, reason};
-use crate::hooks::{first_file, has_files};
 use crate::ui::widgets::{Card, FileButton, Notice, Select, Tone};
 use crate::wire::plan::{Choices, Config, Problem, Task, WHOLE_CLUSTER};
 
@@ -27,20 +26,6 @@ pub(super) fn TopologyCard(IdProps { id }: &IdProps) -> Html {
     let (draft, planner, file_error) = (use_draft(), use_planner(), use_state_eq(|| None));
     let (config, outline) = (&draft.inputs.config, &planner.results.outline);
     let on_file = open_file(on(&draft, DraftAction::Open), file_error.setter());
-    let ondragover = |event: DragEvent| {
-        if has_files(&event) {
-            event.prevent_default()
-        }
-    };
-    let ondrop = {
-        let on_file = on_file.clone();
-        move |event: DragEvent| {
-            if let Some(file) = first_file(&event) {
-                event.prevent_default();
-                on_file.emit(file);
-            }
-        }
-    };
     let oninput = configure(&draft, |config, event: InputEvent| {
         config.text = event.target_unchecked_into::<HtmlTextAreaElement>().value()
     });
@@ -50,46 +35,44 @@ pub(super) fn TopologyCard(IdProps { id }: &IdProps) -> Html {
         _ => None,
     };
     html! {
-        <div {ondragover} {ondrop}>
-            <Card title="Topology" actions={example_picker(&draft)}>
-                <textarea
-                    class="input pasted"
-                    rows="5"
-                    spellcheck="false"
-                    aria-label="Topology text"
-                    aria-invalid={error.is_some().to_string()}
-                    aria-describedby={format!("{id}-topology-status")}
-                    {placeholder}
-                    {value}
-                    {oninput}
-                />
-                <div id={format!("{id}-topology-status")}>
-                    if let Some(error) = &error {
-                        <Notice tone={Tone::Bad}>{ error }</Notice>
-                    } else if !outline.nodes.is_empty() {
-                        <p class="muted">
-                            if config.is_simulated() { { "Using the simulated cluster. " } }
-                            { format!("{}, {}.", format::plural(outline.nodes.len() as u64, &outline.terms.node), outline.description) }
-                        </p>
-                    }
-                </div>
-                if let Some(message) = (*file_error).clone() {
-                    <Notice tone={Tone::Bad} on_close={Callback::from(move |()| file_error.set(None))}>{ message }</Notice>
+        <Card title="Topology" actions={example_picker(&draft)}>
+            <textarea
+                class="input pasted"
+                rows="5"
+                spellcheck="false"
+                aria-label="Topology text"
+                aria-invalid={error.is_some().to_string()}
+                aria-describedby={format!("{id}-topology-status")}
+                {placeholder}
+                {value}
+                {oninput}
+            />
+            <div id={format!("{id}-topology-status")}>
+                if let Some(error) = &error {
+                    <Notice tone={Tone::Bad}>{ error }</Notice>
+                } else if !outline.nodes.is_empty() {
+                    <p class="muted">
+                        if config.is_simulated() { { "Using the simulated cluster. " } }
+                        { format!("{}, {}.", format::plural(outline.nodes.len() as u64, &outline.terms.node), outline.description) }
+                    </p>
                 }
-                { choices(&draft, &planner.results.choices) }
-                <div class="row">
-                    <FileButton label="Open a config" {on_file} />
-                    if !config.is_simulated() {
-                        <button class="button" disabled={error.is_some()} onclick={planner.run.reform(|_| Some(Task::Simulate))}>
-                            { "Simulate these nodes" }
-                        </button>
-                    }
-                    if draft.replaced.is_some() {
-                        <button class="link" onclick={on(&draft, |_| DraftAction::Restore)}>{ "Restore my topology" }</button>
-                    }
-                </div>
-            </Card>
-        </div>
+            </div>
+            if let Some(message) = (*file_error).clone() {
+                <Notice tone={Tone::Bad} on_close={Callback::from(move |()| file_error.set(None))}>{ message }</Notice>
+            }
+            { choices(&draft, &planner.results.choices) }
+            <div class="row">
+                <FileButton label="Open a config" {on_file} />
+                if !config.is_simulated() {
+                    <button class="button" disabled={error.is_some()} onclick={planner.run.reform(|_| Some(Task::Simulate))}>
+                        { "Simulate these nodes" }
+                    </button>
+                }
+                if draft.replaced.is_some() {
+                    <button class="link" onclick={on(&draft, |_| DraftAction::Restore)}>{ "Restore my topology" }</button>
+                }
+            </div>
+        </Card>
     }
 }
 
@@ -173,6 +156,15 @@ fn choices(draft: &DraftHandle, choices: &Choices) -> Html {
     let on_key_type = configure(draft, |config, event: Event| {
         config.key_type = event.target_unchecked_into::<HtmlInputElement>().value()
     });
+    let on_version = configure(draft, |config, event: Event| {
+        config.haproxy_version = event.target_unchecked_into::<HtmlInputElement>().value()
+    });
+    let on_header = configure(draft, |config, index: usize| {
+        config.has_header = (index > 0).then_some(index == 1)
+    });
+    let header = config
+        .has_header
+        .map_or(0, |is_heading| 2 - usize::from(is_heading));
     let on_quorum = configure(draft, |config, index: usize| {
         config.is_local_quorum = index == 1
     });
@@ -194,6 +186,13 @@ fn choices(draft: &DraftHandle, choices: &Choices) -> Html {
                     <input class="input" placeholder={examples.clone()} value={config.key_type.clone()} onchange={on_key_type} />
                 </label>
             }
+            if choices.has_haproxy_version {
+                <label class="option">
+                    { "HAProxy version" }
+                    <input class="input" placeholder={if config.has_defaults { "2.6" } else { "as from haproxy -v" }} value={config.haproxy_version.clone()} onchange={on_version} />
+                </label>
+            }
+            if choices.may_have_header { { choice("First line", ["Unknown", "A heading", "A node"], header, on_header) } }
             if let Some(datacenters) = &choices.datacenters { { replication(draft, datacenters) } }
             if choices.has_local_quorum { { choice("Consistency", ["QUORUM", "LOCAL_QUORUM"], config.is_local_quorum.into(), on_quorum) } }
         </>

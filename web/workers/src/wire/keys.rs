@@ -54,6 +54,15 @@ pub struct Reading {
     pub label: String,
     pub options: Options,
     pub report: Report,
-    /// The ways to read a file that did not load: the text of a button, and its options.
-    pub remedies: Vec<(String, Options)>,
+    /// The ways to read a file that did not load.
+    pub remedies: Vec<Remedy>,
+}
+
+/// A way to read an ambiguous file.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub struct Remedy {
+    pub label: String,
+    /// The first keys that it gives.
+    pub first_rows: String,
+    pub options: Options,
 }

@@ -87,9 +87,19 @@ pub struct Config {
     /// Whether Cassandra uses SimpleStrategy, whose one factor is under [`WHOLE_CLUSTER`].
     pub is_simple: bool,
     /// The key type, such as `int`, which determines the bytes that Cassandra or Kafka hashes.
-    /// An empty string means that keys are text.
     pub key_type: String,
     pub is_local_quorum: bool,
+    pub haproxy_version: String,
+    /// Whether the first line of a node list is a heading.
+    pub has_header: Option<bool>,
+    /// Whether unanswered questions have their usual answers: HAProxy 2.6, no heading, and keys of
+    /// type text if they look like it. So it is for an example, and for a plan saved without this field.
+    #[serde(default = "yes")]
+    pub has_defaults: bool,
+}
+
+const fn yes() -> bool {
+    true
 }
 
 pub const WHOLE_CLUSTER: &str = "the cluster";
@@ -173,6 +183,9 @@ pub struct Choices {
     pub has_local_quorum: bool,
     /// Examples of a key type, if the system has those.
     pub key_types: Option<String>,
+    pub has_haproxy_version: bool,
+    /// Whether the first line of a node list could be a heading.
+    pub may_have_header: bool,
 }
 
 /// A topology before the change.

@@ -2,6 +2,7 @@
 //! the worker can answer polls in between.
 
 use std::rc::Rc;
+use std::sync::Arc;
 
 use ringlab_sim::internal::dataset::loading::{ImportReport, Loaded, Loader, Loading, Stage};
 use ringlab_sim::internal::dataset::reader::{Options, Report};
@@ -27,6 +28,8 @@ const SLICE_MS: f64 = 20.0;
 const SAMPLES_FOLDER: &str = "keys";
 /// After a larger file, the reader is stopped, because WebAssembly's memory never shrinks.
 const READER_KEPT_BYTES_MAX: f64 = 4e6;
+/// The most times that a file which loads is read again, to find the keys of a link.
+const VARIATIONS_MAX: usize = 4;
 
 /// The reason a load produced no keys.
 enum LoadError {
@@ -46,12 +49,26 @@ impl Service for KeyFiles {
     type Channel = KeysChannel;
 
     fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, request: KeysRequest) {
-        let (file, reading) = worker.last_file.borrow().clone().unzip();
+        let (file, reading) = shown_file(worker).unzip();
         match (request, file) {
             (KeysRequest::Reread(options), Some(file)) => load_file(worker, file, Some(options)),
             _ => Self::reply(&reading),
         }
     }
+}
+
+/// Returns the latest file, unless Undo has replaced its keys with those of an earlier one.
+fn shown_file(worker: &WorkerState) -> Option<(File, Reading)> {
+    let (latest, files) = (worker.last_file.borrow().clone(), worker.files.borrow());
+    let has_loaded = |(_, reading): &(File, Reading)| files.iter().any(|it| it.2 == *reading);
+    let is_settled = latest.as_ref().is_none_or(has_loaded) && worker.waiting_link().is_none();
+    let keys = worker
+        .keys()
+        .filter(|_| is_settled)
+        .map(|keys| Arc::downgrade(&keys));
+    let in_use = keys.and_then(|keys| files.iter().find(|it| it.0.ptr_eq(&keys)));
+    let in_use = in_use.map(|(_, file, reading)| (file.clone(), reading.clone()));
+    in_use.or(latest)
 }
 
 /// The outcome of reading a file with some options.
@@ -88,6 +105,9 @@ pub(super) fn load_file(worker: &Rc<WorkerState>, file: File, options: Option<Op
             if let Ok(Loaded { keyspace, .. }) = &loaded {
                 task.worker.identities.record(keyspace, &reading.options);
                 task.worker.planner.attach(keyspace, dump);
+                let mut files = task.worker.files.borrow_mut();
+                files.retain(|(keys, ..)| keys.strong_count() > 0);
+                files.push((Arc::downgrade(keyspace), file.clone(), reading.clone()));
             }
             task.worker.last_file.replace(Some((file, reading)));
         }
@@ -141,6 +161,27 @@ fn loaded_words() -> Loaded {
     Loaded { keyspace, report }
 }
 
+/// Returns the other ways to read a file that needed no question: with a header, or with its requests
+/// in a column that was not used.
+fn variations(options: &Options, report: &Report) -> Vec<Options> {
+    let vary = |change: &dyn Fn(&mut Options)| {
+        let mut options = options.clone();
+        change(&mut options);
+        options
+    };
+    let header = (report.header_line.is_none()).then(|| vary(&|it| it.header = Some(true)));
+    let unused = (1..)
+        .zip(&report.columns)
+        .filter(|(_, it)| it.role.is_none());
+    let counts = unused
+        .map(|(number, _): (u32, _)| vary(&|it| it.requests_column = Some(number.to_string())));
+    header
+        .into_iter()
+        .chain(counts)
+        .take(VARIATIONS_MAX)
+        .collect()
+}
+
 /// Explains why the reader could not be started, or has stopped.
 fn describe(error: &DownloadError) -> String {
     let remedy = if error.is_outdated {
@@ -187,21 +228,43 @@ impl Task {
     }
 
     /// Reads a file as the link that waits for keys did, if it turns out to be that link's file or
-    /// another version of it. Otherwise everything is detected.
+    /// another version of it. Otherwise it is read without options.
     async fn read_new_file(&mut self, file: &File) -> Attempt {
-        if let Some(link) = self.worker.waiting_link()
-            && let Some(identity) = &link.key_identity
-            && let Some(options) = identity.options()
-        {
-            let attempt = self.read_file(file, options).await;
-            let has_same_name = self.label != PASTED
-                && own_keys(&link.spec.keys).is_some_and(|(label, _)| label == self.label);
-            let is_linked = |loaded: &Loaded| {
-                has_same_name || Fingerprint::of(&loaded.keyspace).keys == identity.fingerprint.keys
-            };
-            if attempt.loaded.as_ref().is_ok_and(is_linked) {
-                return attempt;
+        let link = self.worker.waiting_link();
+        let Some((link, identity)) = link
+            .as_ref()
+            .and_then(|it| Some((it, it.key_identity.as_ref()?)))
+        else {
+            return self.read_file(file, Options::default()).await;
+        };
+        let fingerprint = |attempt: &Attempt| {
+            let loaded = attempt.loaded.as_ref().ok();
+            loaded.map(|loaded| Fingerprint::of(&loaded.keyspace))
+        };
+        let options = identity.options().unwrap_or_default();
+        let attempt = self.read_file(file, options.clone()).await;
+        let found = fingerprint(&attempt);
+        if found == Some(identity.fingerprint) {
+            return attempt;
+        }
+        // A link need not record every choice, but its fingerprint tells which were made.
+        let mut choices =
+            Vec::from_iter(attempt.reading.remedies.iter().map(|it| it.options.clone()));
+        if found.is_some() {
+            choices.extend(variations(&options, &attempt.reading.report));
+        }
+        for options in choices {
+            let other = self.read_file(file, options).await;
+            if fingerprint(&other) == Some(identity.fingerprint) {
+                return other;
             }
+        }
+        let has_same_name = self.label != PASTED
+            && own_keys(&link.spec.keys).is_some_and(|(label, _)| label == self.label);
+        if options == Options::default()
+            || found.is_some_and(|it| has_same_name || it.keys == identity.fingerprint.keys)
+        {
+            return attempt;
         }
         self.read_file(file, Options::default()).await
     }

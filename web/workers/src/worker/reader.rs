@@ -16,7 +16,7 @@ use web_sys::{File, FileReaderSync};
 
 use super::planner::EncodedDump;
 use super::{refusal, scope, transcoder};
-use crate::wire::keys::Reading;
+use crate::wire::keys::{Reading, Remedy};
 use crate::wire::{decode, encode};
 
 /// The time after which a step ends, and reports its progress.
@@ -137,16 +137,15 @@ impl Read {
     }
 
     fn refuse(&self, error: &ReadError) -> Answer {
-        let report = self.keys.report();
-        let remedies = refusal::remedies(error, report, &self.options);
-        self.done(Err(refusal::describe(error, report)), remedies)
+        let readings = self.keys.readings(error);
+        let reason = refusal::describe(error, &readings);
+        self.done(
+            Err(reason),
+            readings.into_iter().map(refusal::remedy).collect(),
+        )
     }
 
-    fn done(
-        &self,
-        result: Result<ImportReport, String>,
-        remedies: Vec<(String, Options)>,
-    ) -> Answer {
+    fn done(&self, result: Result<ImportReport, String>, remedies: Vec<Remedy>) -> Answer {
         let reading = Reading {
             label: self.file.name(),
             options: self.options.clone(),

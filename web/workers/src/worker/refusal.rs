@@ -1,14 +1,15 @@
 //! Explains why a key file was refused, and lists the ways in which it could be read.
 
-use ringlab_sim::internal::dataset::loading::ImportError;
-use ringlab_sim::internal::dataset::reader::{Options, ReadError, Report, Syntax};
+use ringlab_sim::internal::dataset::reader::{ReadError, Reading};
+
+use crate::wire::keys::Remedy;
 
 /// Words an error for the key picker, which labels the option `keyColumn` as "Key column".
-pub(super) fn describe(error: &ReadError, report: &Report) -> String {
+pub(super) fn describe(error: &ReadError, readings: &[Reading]) -> String {
     let ReadError::Option { option, message } = error else {
         return error.to_string();
     };
-    if report.possible_columns.is_some() {
+    if *option == "format" && !readings.is_empty() {
         return "each line could be one key, or a key and other columns".to_owned();
     }
     let words = option.chars().flat_map(|letter| {
@@ -21,61 +22,41 @@ pub(super) fn describe(error: &ReadError, report: &Report) -> String {
     )
 }
 
-/// Returns the [remedies](crate::wire::keys::Reading::remedies) for a file that was read with `options`.
-pub(super) fn remedies(
-    error: &ReadError,
-    report: &Report,
-    options: &Options,
-) -> Vec<(String, Options)> {
-    let offer = |text: &str, change: &dyn Fn(&mut Options)| {
-        let mut options = options.clone();
-        change(&mut options);
-        (text.to_owned(), options)
-    };
-    let encoding = |text, label: &str| offer(text, &|it| it.encoding = Some(label.to_owned()));
-    let decimal = |text, mark| offer(text, &|it| it.decimal = Some(mark));
-    let format = |text, syntax| offer(text, &|it| it.format = Some(syntax));
-    if let Some((syntax, first_line)) = &report.possible_columns {
-        let columns = match &first_line[..] {
-            [_, count] if count.parse::<u64>().is_ok() => {
-                offer("A key, then its number of requests", &|it| {
-                    (it.format, it.requests_column) = (Some(*syntax), Some("2".to_owned()));
-                })
+pub(super) fn remedy(reading: Reading) -> Remedy {
+    let settings = reading.settings.iter();
+    let phrases = settings.filter_map(|(option, value)| {
+        let phrase = match (*option, value.as_str()) {
+            ("format", "lines") => "each line is one key",
+            ("format", _) if reading.settings.len() > 1 => return None,
+            ("format", _) => "split the lines into columns",
+            ("header", "true") => "the first row is a header",
+            ("header", _) => "no header",
+            ("encoding", "utf-8") => "take the bytes as they are",
+            ("encoding", label) => return Some(format!("read as {label}")),
+            ("decimal", ".") => "with a decimal point: 1,234.5",
+            ("decimal", _) => "with a decimal comma: 1.234,5",
+            ("trimKeys", "true") => "remove the spaces",
+            ("trimKeys", _) => "keep them in the keys",
+            ("keepFloats", _) => "these are the real keys",
+            (role, "none") => return Some(format!("no {}", role.trim_end_matches("Column"))),
+            ("keyColumn", column) => return Some(format!("keys from column {column}")),
+            (role, column) => {
+                return Some(format!(
+                    "{} from column {column}",
+                    role.trim_end_matches("Column")
+                ));
             }
-            _ => format("Split the lines into columns", *syntax),
         };
-        return vec![format("Each line is one key", Syntax::Lines), columns];
+        Some(phrase.to_owned())
+    });
+    let mut label = Vec::from_iter(phrases).join(", ");
+    if let Some(initial) = label.get_mut(..1) {
+        initial.make_ascii_uppercase();
     }
-    match error {
-        ReadError::Option {
-            option: "encoding", ..
-        } => vec![
-            encoding("Take the bytes as they are", "utf-8"),
-            encoding("Read as Windows-1252", "windows-1252"),
-        ],
-        ReadError::Option {
-            option: "decimal", ..
-        } => vec![
-            decimal("With a decimal point: 1,234.5", '.'),
-            decimal("With a decimal comma: 1.234,5", ','),
-        ],
-        ReadError::Option {
-            option: "trimKeys", ..
-        } => vec![
-            offer("Remove the spaces", &|it| it.trim_keys = Some(true)),
-            offer("Keep them in the keys", &|it| it.trim_keys = Some(false)),
-        ],
-        ReadError::Option {
-            option: "keepFloats",
-            ..
-        } => vec![offer("These are the real keys", &|it| {
-            it.keep_floats = true
-        })],
-        ReadError::Import(ImportError::NotText { .. }) => vec![
-            encoding("Read as UTF-16LE", "utf-16le"),
-            encoding("Read as UTF-16BE", "utf-16be"),
-        ],
-        _ => Vec::new(),
+    Remedy {
+        label,
+        first_rows: reading.first_rows,
+        options: reading.options,
     }
 }
 
@@ -87,26 +68,32 @@ mod tests {
 
     use super::*;
 
-    /// Returns the number of keys and of requests under each remedy for `text`.
-    fn readings(text: &str) -> Vec<(u64, u64)> {
-        let read = |options| {
-            let mut file = KeyFile::with_options("keys", None, options);
-            let loader = file.feed(text.as_bytes()).and_then(|()| file.complete());
-            (loader.map(|it| it.finish().keyspace.total()), file)
-        };
-        let (total, file) = read(Options::default());
-        let remedies = remedies(&total.unwrap_err(), file.report(), &Options::default());
-        let totals = remedies.into_iter().map(|(_, it)| read(it).0.unwrap());
-        totals.map(|total| (total.keys, total.requests)).collect()
+    fn labels(text: &str) -> Vec<String> {
+        let mut file = KeyFile::new("keys", None);
+        let result = file.feed(text.as_bytes()).and_then(|()| file.complete());
+        let readings = file.readings(&result.err().unwrap()).into_iter();
+        readings.map(|reading| remedy(reading).label).collect()
     }
 
     #[test]
-    fn each_reading_of_an_ambiguous_text_loads() {
-        assert_eq!(readings("Order 1\nOrder 2\nOrder 3"), [(3, 3), (1, 6)]);
-        assert_eq!(readings("cart|7\nfeed|2"), [(2, 2), (2, 9)]);
-        assert_eq!(readings("cart\nfeed,7\nuser"), [(3, 3), (3, 9)]);
-        assert_eq!(readings("cart\ncart \nfeed"), [(2, 3), (3, 3)]);
-        assert_eq!(readings("id,hits\n1001.0,5"), [(1, 5)]);
-        assert_eq!(readings("key,hits\na,1.200"), [(1, 1), (1, 1_200)]);
+    fn each_reading_of_an_ambiguous_text_has_a_label() {
+        assert_eq!(
+            labels("cart|7\nfeed|2"),
+            [
+                "Each line is one key",
+                "Keys from column 1",
+                "Keys from column 2"
+            ]
+        );
+        assert_eq!(
+            labels("cart\ncart \nfeed"),
+            ["Remove the spaces", "Keep them in the keys"]
+        );
+        let all_text = labels("first,city\nAda,Rome\nBen,Oslo");
+        assert_eq!(
+            all_text[2],
+            "The first row is a header, keys from column city"
+        );
+        assert_eq!(all_text[4], "No header, keys from column 2");
     }
 }

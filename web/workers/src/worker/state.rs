@@ -46,6 +46,8 @@ pub(super) struct WorkerState {
     pub(super) linked_keys: RefCell<Weak<Keyspace>>,
     /// The user's latest key file, kept so that it can be read again with other options.
     pub(super) last_file: RefCell<Option<(File, Reading)>>,
+    /// The file of each key set that is still in memory. Undo can bring any of them back.
+    pub(super) files: RefCell<Vec<(Weak<Keyspace>, File, Reading)>>,
     // Incremented whenever a load starts or stops. A load whose id is older stops itself.
     task_id: Cell<u64>,
     is_loading: Cell<bool>,

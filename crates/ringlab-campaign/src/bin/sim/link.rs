@@ -66,7 +66,7 @@ fn read_link(url: &str) -> io::Result<Link> {
 
 fn load_keys(link: &Link, key_file: Option<&str>) -> io::Result<Arc<Keyspace>> {
     let (source, identity) = (&link.spec.keys, link.key_identity.as_ref());
-    let sample = |text: &[u8]| read_keys("sample.csv", text, Options::default());
+    let sample = |text: &[u8]| read_keys(&mut KeyFile::new("sample.csv", None), text);
     match (source, key_file) {
         (KeySource::Sample, None) => sample(SAMPLE),
         (_, None) if *source == KeySource::small_sample() => sample(SMALL_SAMPLE),
@@ -81,8 +81,7 @@ fn load_keys(link: &Link, key_file: Option<&str>) -> io::Result<Arc<Keyspace>> {
         ))),
         (KeySource::Own { label, keys }, Some(path)) => {
             let options = identity.and_then(KeyIdentity::options).unwrap_or_default();
-            let keyspace = File::open(path)
-                .and_then(|file| read_keys(path, BufReader::new(file), options))
+            let keyspace = read_linked(path, options, identity.map(|it| it.fingerprint))
                 .map_err(|error| Error::other(format!("{path}: {error}")))?;
             let is_same = identity.is_none_or(|it| it.fingerprint == Fingerprint::of(&keyspace));
             match u64::from(keyspace.len()) {
@@ -99,8 +98,28 @@ fn load_keys(link: &Link, key_file: Option<&str>) -> io::Result<Arc<Keyspace>> {
     }
 }
 
-fn read_keys(label: &str, mut input: impl BufRead, options: Options) -> io::Result<Arc<Keyspace>> {
-    let mut reader = KeyFile::with_options(label, None, options);
+/// Reads a link's file. If the link does not say how, its fingerprint chooses among the readings.
+fn read_linked(
+    path: &str,
+    options: Options,
+    wanted: Option<Fingerprint>,
+) -> io::Result<Arc<Keyspace>> {
+    let reader = |options| KeyFile::with_options(path, None, options);
+    let read = |reader: &mut KeyFile| read_keys(reader, BufReader::new(File::open(path)?));
+    let mut first = reader(options);
+    read(&mut first).or_else(|error| {
+        let cause = error.get_ref().and_then(|cause| cause.downcast_ref());
+        let readings = cause.map(|cause| first.readings(cause)).unwrap_or_default();
+        let mut keyspaces = readings
+            .into_iter()
+            .filter_map(|it| read(&mut reader(it.options)).ok());
+        keyspaces
+            .find(|keys| wanted == Some(Fingerprint::of(keys)))
+            .ok_or(error)
+    })
+}
+
+fn read_keys(reader: &mut KeyFile, mut input: impl BufRead) -> io::Result<Arc<Keyspace>> {
     while let chunk @ [_, ..] = input.fill_buf()? {
         reader.feed(chunk).map_err(Error::other)?;
         let length = chunk.len();

@@ -47,7 +47,7 @@ fn headlines_say_what_matters_first() {
             "23103, with 71.5% of the requests",
         ),
         (
-            "plan --topology haproxy-by-client.cfg --keys haproxy.log --by requests",
+            "plan --topology haproxy-by-client.cfg --haproxy-version 2.6 --keys haproxy.log --by requests",
             "s1, with 72.0% of the requests",
         ),
         (
@@ -67,7 +67,7 @@ fn headlines_say_what_matters_first() {
             "(33.9%) with fewer copies",
         ),
         (
-            "plan --topology haproxy-uri.cfg --keys uris --remove s1 --add 127.0.0.1:23109,name=s1",
+            "plan --topology haproxy-uri.cfg --haproxy-version 2.6 --keys uris --remove s1 --add 127.0.0.1:23109,name=s1",
             "moves 105 of 300",
         ),
         (
@@ -88,11 +88,11 @@ fn headlines_say_what_matters_first() {
             "(33.9%) without a server",
         ),
         (
-            "plan --topology haproxy-by-client.cfg --keys tcp.log --by requests",
+            "plan --topology haproxy-by-client.cfg --haproxy-version 2.6 --keys tcp.log --by requests",
             "with 100.0% of the requests",
         ),
         (
-            "failures --topology ring.txt --replicas 3 --simple-strategy --keys keys",
+            "failures --topology ring.txt --replicas 3 --simple-strategy --key-type text --keys keys",
             "Replicas follow SimpleStrategy",
         ),
         (
@@ -104,15 +104,15 @@ fn headlines_say_what_matters_first() {
             "192.0.2.2:6379, leaves 33.9% of the keys without a copy",
         ),
         (
-            "failures --topology ring-one-down.txt --replicas east=3 --keys keys",
+            "failures --topology ring-one-down.txt --replicas east=3 --key-type text --keys keys",
             "is already down. Losing the worst node",
         ),
         (
-            "failures --topology ring.txt --replicas east=3 --keys keys",
+            "failures --topology ring.txt --replicas east=3 --key-type text --keys keys",
             "if any one rack fails.",
         ),
         (
-            "failures --topology ring-two-datacenters.txt --replicas east=3,west=3 --keys keys --datacenter east",
+            "failures --topology ring-two-datacenters.txt --replicas east=3,west=3 --key-type text --keys keys --datacenter east",
             "leaves 41.9% of the keys",
         ),
     ] {
@@ -121,13 +121,13 @@ fn headlines_say_what_matters_first() {
     }
     let peak = |ring| {
         cli.json(&words(&format!(
-            "plan --topology {ring} --replicas east=3 --keys keys"
+            "plan --topology {ring} --replicas east=3 --key-type text --keys keys"
         )))["peakBefore"]
             .clone()
     };
     assert_eq!(peak("ring.txt"), peak("ring-two-datacenters.txt"));
     cli.fails(
-        &words("failures --topology ring.txt --replicas 3 --keys keys"),
+        &words("failures --topology ring.txt --replicas 3 --key-type text --keys keys"),
         1,
         "as in east=3",
     );

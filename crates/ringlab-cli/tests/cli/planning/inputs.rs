@@ -16,11 +16,11 @@ const SYSTEMS: [System; 9] = [
     System("a:81\nb:81\nc:81\n", "", "b:81", "d:81"),
     System("p:\n distribution: ketama\n servers:\n - a:81:1\n - b:81:1\n", "", "b:81", "d:81"),
     System("upstream p { hash $http_key consistent; server a:81; server b:81; }", "", "b:81", "d:81"),
-    System("backend p\n balance hdr(key)\n hash-type consistent\n server a a:81\n server b b:81\n", "", "b", "d"),
+    System("backend p\n balance hdr(key)\n hash-type consistent\n server a a:81\n server b b:81\n", " --haproxy-version 2.6", "b", "d"),
     System(include_str!("../../../../../web/src/views/plan/examples/envoy.yaml"), "", "10.0.0.2", "192.0.2.9:81"),
     System("cluster p carbon_ch a b c;", "", "b", "d"),
     System(include_str!("../../../../ringlab-plan/vectors/planner/cluster-nodes.txt"), "", "192.0.2.2", "192.0.2.9:81"),
-    System(include_str!("../../../../ringlab-plan/vectors/planner/ring.txt"), " --replicas east=2", "192.0.2.2", "192.0.2.9,rack=r1,token=77"),
+    System(include_str!("../../../../ringlab-plan/vectors/planner/ring.txt"), " --replicas east=2 --key-type text", "192.0.2.2", "192.0.2.9,rack=r1,token=77"),
     System(include_str!("../../../../ringlab-plan/vectors/questions/orders.txt"), " --partitioner java", "2", "9"),
 ];
 
@@ -121,9 +121,9 @@ fn no_system_ignores_a_flag_or_an_attribute() {
         fs::write(cli.path(&file), text).unwrap();
         let complete = |command: &str| {
             let command = command.replace("OLD", old).replace("NEW", new);
-            let flag = needed.split_whitespace().next();
-            let is_given = flag.is_some_and(|flag| command.contains(flag));
-            let needed = if is_given { "" } else { needed };
+            let needed = needed.split(" --").skip(1);
+            let needed = needed.filter(|flag| !command.contains(words(flag)[0]));
+            let needed = String::from_iter(needed.map(|flag| format!(" --{flag}")));
             format!("{command} --topology {file} --keys keys{needed}")
         };
         for group in FLAGS.chunk_by(|a, b| words(a)[0] == words(b)[0]) {

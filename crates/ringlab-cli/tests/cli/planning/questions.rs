@@ -103,10 +103,17 @@ fn the_partitions_in_a_dump_are_todays_load() {
         ("kcat-K", [0, 34, 4, 0, 0, 2]),
         ("custom-partitioner", [30, 2, 2, 2, 2, 2]),
     ] {
+        let format = if dump == "kcat-K" {
+            " --format kafka-console"
+        } else {
+            ""
+        };
         for command in ["plan", "plan --by requests", "balance"] {
             let report = answer(
                 &cli,
-                &format!("{command} --partitions 6 --partitioner java --keys dump-{dump}.txt"),
+                &format!(
+                    "{command} --partitions 6 --partitioner java --keys dump-{dump}.txt{format}"
+                ),
             );
             for side in ["/before/requests", "/after/requests"] {
                 assert_eq!(
@@ -159,7 +166,15 @@ fn compare_offers_a_proxys_own_consistent_hash() {
             &cli,
             "compare --topology today --keys uris --add c:80 --algorithms all",
         )["contenders"][1];
-        let plan = answer(&cli, "plan --topology remedy --keys uris --add c:80");
+        let version = if today == "map-based" {
+            " --haproxy-version 2.6"
+        } else {
+            ""
+        };
+        let plan = answer(
+            &cli,
+            &format!("plan --topology remedy --keys uris --add c:80{version}"),
+        );
         assert!(
             offered["name"].as_str().unwrap().contains(remedy),
             "{offered}"
@@ -232,7 +247,7 @@ fn nodes_are_read_as_they_were_meant() {
 
     let moved = |tokens: &str| {
         let command = format!(
-            "plan --topology ring-16-tokens.txt --replicas dc1=3 --keys uris --add 192.0.2.9,{tokens}"
+            "plan --topology ring-16-tokens.txt --replicas dc1=3 --key-type text --keys uris --add 192.0.2.9,{tokens}"
         );
         answer(&cli, &command)["moved"]["keys"].as_u64().unwrap()
     };

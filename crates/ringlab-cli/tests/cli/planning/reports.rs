@@ -53,7 +53,7 @@ fn owners_are_those_of_the_real_programs() {
     let cli = cli();
     for (flags, name) in [
         (
-            "--partitions 7 --partitioner java --keys dump-json-keys.txt",
+            "--partitions 7 --partitioner java --keys dump-json-keys.txt --format lines",
             "json-keys",
         ),
         ("--partitions 7 --keys dump-console.txt", "plain-keys"),

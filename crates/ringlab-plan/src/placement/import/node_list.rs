@@ -38,6 +38,8 @@ pub(crate) struct NodeList {
     pub(crate) replicas: Option<usize>,
     pub(crate) virtual_nodes: Option<u32>,
     pub(crate) warnings: Vec<String>,
+    /// Whether the nodes are lines without a recognized header.
+    is_bare: bool,
     names: Names,
     /// The lines that leave each attribute empty.
     blanks: BTreeMap<String, Vec<usize>>,
@@ -297,9 +299,34 @@ impl Header {
 }
 
 impl NodeList {
+    /// Returns the first node's name if it could as well be a heading, such as `Servers`: a word that
+    /// is unlike all the other names.
+    pub(crate) fn possible_heading(&self) -> Option<&str> {
+        let [first, others @ ..] = &self.nodes[..] else {
+            return None;
+        };
+        let is_word = |name: &str| name.chars().all(|it| it.is_alphabetic() || it == '_');
+        let is_capitalized = |name: &str| name.starts_with(char::is_uppercase);
+        let names = || others.iter().map(|node| node.name.as_str());
+        let name = first.name.as_str();
+        let is_unlike = !names().any(is_word)
+            || is_capitalized(name) && !names().any(is_capitalized)
+            || NAME_COLUMNS.contains(&name.to_lowercase().trim_end_matches('s'));
+        let is_alone = *first == Node::new(name) && is_word(name);
+        (self.is_bare && is_alone && !others.is_empty() && is_unlike).then_some(name)
+    }
+
+    /// Drops the first node, which the user has called a heading.
+    pub(crate) fn skip_heading(&mut self) {
+        if self.is_bare && self.nodes.len() > 1 {
+            self.nodes.remove(0);
+        }
+    }
+
     fn read_lines(&mut self, text: &str) -> Result<(), ImportError> {
         let (titles, header) = Header::find(text).unzip();
         let mut lines = entries(text);
+        self.is_bare = header.is_none();
         for title in lines.by_ref().take(titles.unwrap_or(0)) {
             self.warnings
                 .push(title.warning("skipped a line above the header"));

@@ -29,6 +29,18 @@ fn error_message<T>(result: Result<T, TopologyError>) -> String {
 }
 
 /// Parses an excerpt, which may leave slots unassigned and omit the replication factor.
+/// Returns options with the version of HAProxy that the vectors are from, if `text` is for it.
+fn recorded_release(text: &str) -> ParseOptions {
+    let is_haproxy = Topology::inspect(text.as_bytes(), Some(Source::Haproxy)).is_ok();
+    ParseOptions {
+        haproxy_version: "2.6"
+            .parse()
+            .ok()
+            .filter(|_| is_haproxy && text.contains("hash-type")),
+        ..ParseOptions::default()
+    }
+}
+
 fn parse(system: Source, text: &str) -> Result<Topology, TopologyError> {
     let contents = Topology::inspect(text.as_bytes(), Some(system))?;
     let options = ParseOptions {
@@ -36,7 +48,7 @@ fn parse(system: Source, text: &str) -> Result<Topology, TopologyError> {
         replicas: contents.needs_replicas.then_some(1),
         simple_strategy: contents.needs_replicas,
         allow_unassigned_slots: true,
-        ..ParseOptions::default()
+        ..recorded_release(text)
     };
     Topology::parse(text.as_bytes(), &options)
 }
@@ -44,7 +56,7 @@ fn parse(system: Source, text: &str) -> Result<Topology, TopologyError> {
 fn parse_pool(text: &str, name: &str) -> Topology {
     let options = ParseOptions {
         pool: Some(name.into()),
-        ..ParseOptions::default()
+        ..recorded_release(text)
     };
     Topology::parse(text.as_bytes(), &options).unwrap()
 }

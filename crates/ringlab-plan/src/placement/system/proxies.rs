@@ -48,10 +48,12 @@ fn host_and_port(name: &str) -> (&str, &str) {
         .unwrap_or((name, ""))
 }
 
-/// Builds HAProxy's ring, whose points derive from server ids instead of names.
+/// Builds HAProxy's ring, whose points derive from server ids instead of names. Some releases
+/// hash the id first.
 pub(crate) fn haproxy(
     nodes: &[WeightedNode],
     hash: fn(&[u8]) -> u32,
+    hashes_ids: bool,
 ) -> Result<Continuum, PlacementError> {
     check_haproxy_weights(nodes)?;
     check_point_limit(u64::from(HAPROXY_POINTS) * total_weight(nodes))?;
@@ -64,7 +66,10 @@ pub(crate) fn haproxy(
         while node.id.is_none() && explicit.binary_search(&next_id).is_ok() {
             next_id += 1;
         }
-        let first = node.id.unwrap_or(next_id).wrapping_mul(HAPROXY_STRIDE);
+        let first = match node.id.unwrap_or(next_id) {
+            id if hashes_ids => avalanche(id),
+            id => id.wrapping_mul(HAPROXY_STRIDE),
+        };
         let point = |index| widen(avalanche(first.wrapping_add(index)));
         points.extend((0..HAPROXY_POINTS * node.weight).map(|index| (point(index), owner)));
     }

@@ -50,13 +50,21 @@ impl Topology {
     ///
     /// # Errors
     ///
-    /// Fails if an attribute is unknown or malformed.
+    /// Fails if an attribute is unknown or malformed, if the proxy's file could not have such a
+    /// server, or if it lacks a port that the other servers have.
     pub fn new_node(&self, description: &str) -> Result<Node, PlacementError> {
         let line = without_markup(description);
         if let Some(node) = self.read_server_line(line) {
             return node.map_err(invalid);
         }
-        let line = unquoted(line);
+        let node = self.described_node(description)?;
+        let problem = (self.missing_port(&node)).or_else(|| self.check_server(&node).err());
+        problem.map_or(Ok(node), |problem| Err(invalid(problem)))
+    }
+
+    /// Parses a name or address, followed by attributes.
+    pub(super) fn described_node(&self, description: &str) -> Result<Node, PlacementError> {
+        let line = unquoted(without_markup(description));
         if lists_several_nodes(&line) {
             return Err(invalid(format!(
                 "{description:?} lists several nodes: give one at a time"
@@ -155,7 +163,7 @@ impl Topology {
                 continue;
             };
             let mut node = node.clone();
-            self.router.admit(&mut node, &self.nodes)?;
+            self.complete(&mut node)?;
             node.id = node.id.or(nodes[index].id.take());
             let reweight = (node.weight != nodes[index].weight)
                 .then(|| Edit::Reweight(node.name.clone(), node.weight));
@@ -220,7 +228,14 @@ impl Topology {
             resolve(nodes, of)?;
             node.weight = 0.0;
         }
-        self.router.admit(node, &self.nodes)
+        self.complete(node)
+    }
+
+    fn complete(&self, node: &mut Node) -> Result<(), PlacementError> {
+        match self.missing_attributes(node) {
+            Some(problem) => Err(invalid(problem)),
+            None => self.router.admit(node, &self.nodes),
+        }
     }
 
     fn warnings_about(&self, edit: &Edit) -> Vec<String> {

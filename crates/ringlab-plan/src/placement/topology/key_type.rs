@@ -157,6 +157,8 @@ impl KeyType {
             Some("uuid")
         } else if key.parse::<i64>().is_ok() {
             Some("int or bigint")
+        } else if key.contains('.') && key.parse::<f64>().is_ok() {
+            Some("float or double")
         } else if key.strip_prefix("0x").and_then(hex).is_some() {
             Some("blob")
         } else if days(key).is_some() {
@@ -165,6 +167,12 @@ impl KeyType {
             milliseconds(key).map(|_| "timestamp")
         }
     }
+}
+
+/// Returns whether `key` looks like a number, a UUID, a date or another value that is not text.
+#[must_use]
+pub fn looks_typed(key: &[u8]) -> bool {
+    KeyType::guess(key).is_some()
 }
 
 impl FromStr for KeyType {

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use super::assumptions::JAVA_IS_ASSUMED;
 use super::node::list;
 use super::overweight::name_heaviest;
-use super::router::{Kafka, SlotRouter, TokenRouter};
+use super::router::{Kafka, Proxy, SlotRouter, TokenRouter};
 use super::settings::Settings;
-use super::{KafkaCluster, KeyType, Node, Source, Topology, slips, unused};
+use super::{HaproxyVersion, KafkaCluster, KeyType, Node, Source, Topology, slips, unused};
 use crate::placement::import::{
     self, Balancing, ImportError, Imported, NamedConfig, NodeList, SlotMap,
 };
@@ -34,8 +34,13 @@ pub struct ParseOptions {
     /// The algorithm for a node list, or the partitioner for a Kafka topic. Defaults to Ringlab's
     /// ring. A topic gets the Java client's partitioner, but the planner asks before it relies on that.
     pub algorithm: Option<Descriptor>,
-    /// The type of Cassandra's partition key or Kafka's record key. Defaults to text.
+    /// The type of Cassandra's partition key or Kafka's record key. Without it, keys are hashed as
+    /// text, but the planner asks before it relies on that.
     pub key_type: Option<KeyType>,
+    /// The release of HAProxy, which `hash-type consistent` requires.
+    pub haproxy_version: Option<HaproxyVersion>,
+    /// Whether the first line of a node list is a heading. It is required if that line could be one.
+    pub topology_header: Option<bool>,
     /// The points per unit of weight, for a node list on Ringlab's ring.
     pub virtual_nodes: Option<u32>,
     /// Accepts, with a warning, a Redis Cluster in which some slots have no master. That is
@@ -68,6 +73,8 @@ pub struct Contents {
     pub has_replicas: bool,
     /// Whether the file is a node list that specifies the number of virtual nodes.
     pub has_virtual_nodes: bool,
+    /// Whether the file is a node list whose first line could be a heading.
+    pub may_have_header: bool,
 }
 
 /// Why a file does not yield a topology.
@@ -83,8 +90,8 @@ pub enum TopologyError {
     /// An option is missing or does not fit the file.
     #[error("{message}")]
     Option {
-        /// `"system"`, `"pool"`, `"replicas"`, `"simple_strategy"`, `"algorithm"`, `"virtual_nodes"`
-        /// or `"key_type"`.
+        /// `"system"`, `"pool"`, `"replicas"`, `"simple_strategy"`, `"algorithm"`, `"virtual_nodes"`,
+        /// `"key_type"`, `"haproxy_version"` or `"topology_header"`.
         option: &'static str,
         /// A description of the problem.
         message: String,
@@ -163,6 +170,7 @@ impl Topology {
             placement: None,
             has_replicas: matches!(system, Source::Redis | Source::Kafka | Source::Graphite),
             has_virtual_nodes: false,
+            may_have_header: false,
         };
         match imported {
             Imported::Pools(pools) | Imported::Kafka(pools, _) => {
@@ -180,6 +188,7 @@ impl Topology {
                 contents.placement = list.placement.map(Descriptor::name);
                 contents.has_replicas = list.replicas.is_some();
                 contents.has_virtual_nodes = list.virtual_nodes.is_some();
+                contents.may_have_header = list.possible_heading().is_some();
             }
             Imported::Redis(_) => {}
         }
@@ -208,7 +217,18 @@ impl Topology {
     ) -> Result<Self, TopologyError> {
         let pool = pools.remove(choose(&pools, options.pool.as_deref(), "pool")?);
         let name = pool.name.clone();
-        let config = pool.into_config()?;
+        let mut config = pool.into_config()?;
+        if let Settings::Proxy(Proxy::Haproxy(haproxy)) = &mut config.settings {
+            if haproxy.is_consistent && options.haproxy_version.is_none() {
+                let message = format!(
+                    "with hash-type consistent, HAProxy {} place keys differently from other \
+                     releases, so give the version that `haproxy -v` prints",
+                    HaproxyVersion::HASHING
+                );
+                return Err(bad_option("haproxy_version", message));
+            }
+            haproxy.hashes_ids = options.haproxy_version.is_some_and(|it| it.hashes_ids);
+        }
         Ok(Self {
             pool: Some(name),
             hashed: config.hashed,
@@ -301,7 +321,15 @@ impl Topology {
         })
     }
 
-    fn from_list(list: NodeList, options: &ParseOptions) -> Result<Self, TopologyError> {
+    fn from_list(mut list: NodeList, options: &ParseOptions) -> Result<Self, TopologyError> {
+        match (options.topology_header, list.possible_heading()) {
+            (None, Some(first)) => {
+                let message = format!("the first line, {first:?}, could be a heading or a node");
+                return Err(bad_option("topology_header", message));
+            }
+            (Some(true), _) => list.skip_heading(),
+            _ => {}
+        }
         let placement = options
             .algorithm
             .or(list.placement)
@@ -417,6 +445,12 @@ impl ParseOptions {
             _ if system != Source::Cassandra && self.simple_strategy => {
                 ("simple_strategy", "has no keyspaces")
             }
+            _ if system != Source::Haproxy && self.haproxy_version.is_some() => {
+                ("haproxy_version", "is not a configuration of HAProxy")
+            }
+            _ if system != Source::Nodes && self.topology_header.is_some() => {
+                ("topology_header", "is not a node list")
+            }
             _ => return Ok(()),
         };
         Err(inapplicable(
@@ -440,7 +474,7 @@ impl ParseOptions {
                 }
                 return Ok(CassandraStrategy::Simple(factor));
             }
-            (None, None, []) => "`nodetool ring` omits the keyspace's replication factor: give one in total, or one per datacenter".to_owned(),
+            (None, None, []) => "`nodetool ring` omits the keyspace's replication factor: give one per datacenter, or for SimpleStrategy one in total".to_owned(),
             (None, Some(_), _) => "give a replication factor in total or per datacenter, not both".to_owned(),
             (None, None, _) if self.simple_strategy => return Err(inapplicable("simple_strategy", "SimpleStrategy has no factors by datacenter")),
             (None, None, factors) => match factors.iter().find(|(name, _)| !known.contains(name)) {

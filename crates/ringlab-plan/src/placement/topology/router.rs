@@ -178,7 +178,12 @@ pub(crate) trait Router: Send + Sync {
         Vec::new()
     }
 
-    /// Checks and completes a node that is about to join.
+    /// Returns the attributes that `node` must have to join, each with a hint about its values.
+    fn missing(&self, _node: &Node, _members: &[Node]) -> Vec<(&'static str, String)> {
+        Vec::new()
+    }
+
+    /// Checks and completes a node that is about to join, and that misses no attribute.
     fn admit(&self, node: &mut Node, _members: &[Node]) -> Result<(), PlacementError> {
         if node.tokens.is_empty() {
             return Ok(());

@@ -19,14 +19,45 @@ impl Topology {
                     format!("backend pool\nbalance uri\ndefault-server weight {weight}\n{line}");
                 Some(only_server(&file, Source::Haproxy))
             }
-            // No keyword marks such a line, so one that does not parse may still be a description.
-            Proxy::Twemproxy(_) if !line.contains('=') => {
-                let file = format!("pool:\n servers:\n - {line}");
-                only_server(&file, Source::Twemproxy).ok().map(Ok)
+            // No keyword marks such a line, but only it has a weight after the port.
+            Proxy::Twemproxy(_) if has_weight_field(line) => {
+                let (server, attributes) = match line.split_once(' ') {
+                    Some((server, rest)) if rest.contains('=') => (server, true),
+                    _ => (line, false),
+                };
+                let node =
+                    only_server(&format!("pool:\n servers:\n - {server}"), Source::Twemproxy);
+                (!attributes || node.is_err()).then_some(node)
             }
             _ => None,
         }
     }
+
+    /// Checks a node that was described in another way, by writing it as a line of the proxy's file.
+    pub(super) fn check_server(&self, node: &Node) -> Result<(), String> {
+        let (address, weight) = (node.endpoint(), node.weight);
+        let line = match self.proxy() {
+            Some(Proxy::Nginx(_)) => format!("server {address} weight={weight}"),
+            Some(Proxy::Haproxy(_)) => format!("server new {address} weight {weight}"),
+            // A name may stand alone, since only that is hashed.
+            Some(Proxy::Twemproxy(_)) if address.contains([':', '/']) => {
+                format!("\"{address}:{weight}\"")
+            }
+            _ => return Ok(()),
+        };
+        self.read_server_line(&line).transpose().map(drop)
+    }
+}
+
+/// Returns whether the first word is like twemproxy's `host:port:weight` or `/socket:weight`.
+fn has_weight_field(line: &str) -> bool {
+    let server = line
+        .trim_start_matches(['"', '\''])
+        .split([' ', ','])
+        .next();
+    let server = server.unwrap_or_default();
+    let after_host = server.rsplit(']').next().unwrap_or_default();
+    after_host.matches(':').count() > usize::from(!server.starts_with('/'))
 }
 
 fn only_server(file: &str, source: Source) -> Result<Node, String> {
@@ -41,11 +72,18 @@ fn only_server(file: &str, source: Source) -> Result<Node, String> {
     Ok(node)
 }
 
+/// Removes the comment from a server's line.
+#[must_use]
+pub fn without_comment(line: &str) -> &str {
+    let ends_item = |char: char| char.is_whitespace() || matches!(char, ';' | '"' | '\'');
+    let is_comment = |&(at, _): &(usize, &str)| line[..at].ends_with(ends_item);
+    let comment = line.match_indices('#').find(is_comment);
+    comment.map_or(line, |(at, _)| &line[..at]).trim()
+}
+
 /// Removes a list's dash, a comment, and the punctuation that ends an item.
 pub(super) fn without_markup(line: &str) -> &str {
-    let is_comment = |&(at, _): &(usize, &str)| line[..at].ends_with(char::is_whitespace);
-    let comment = line.match_indices('#').find(is_comment);
-    let line = comment.map_or(line, |(at, _)| &line[..at]).trim();
+    let line = without_comment(line);
     let item = line.strip_prefix('-');
     let item = item.filter(|item| item.starts_with(char::is_whitespace));
     item.unwrap_or(line)

@@ -5,15 +5,13 @@ use ringlab_core::keyspace::Load;
 use crate::placement::system::kafka::Partitioner;
 use crate::placement::topology::{Altered, KeyKind, LogField, Topology, Unhashed};
 use crate::plan::dump::Recorded;
-use crate::plan::format::{self, count, plural, verb};
+use crate::plan::format::{count, plural, quoted, verb};
 use crate::plan::headline::{Headline, Rank};
 use crate::plan::options::invalid;
 use crate::plan::{Dump, PartitionCheck, PlanError};
 
 /// The number of keys from which their type is guessed.
 pub(crate) const GUESSES_MAX: u64 = 1_000;
-/// The most characters of a key that a message quotes.
-const QUOTED_MAX: usize = 60;
 
 #[derive(Debug)]
 pub(crate) struct Caveats {
@@ -56,6 +54,15 @@ impl Caveats {
             suspected: None,
             partition_check: None,
             recorded: Ok(None),
+        }
+    }
+
+    /// Returns what [`Self::require_settings`] needs to check the same keys against another topology.
+    pub(crate) fn for_target(&self, target: &Topology) -> Self {
+        Self {
+            total: self.total,
+            partition_check: self.partition_check.clone(),
+            ..Self::new(target)
         }
     }
 
@@ -284,11 +291,16 @@ impl Caveats {
 
     /// Asks for a setting that was only assumed, if the keys' owners depend on it.
     pub(crate) fn require_settings(&self) -> Result<(), PlanError> {
+        self.open_settings().into_iter().next().map_or(Ok(()), Err)
+    }
+
+    /// Returns a question about each such setting.
+    pub(crate) fn open_settings(&self) -> Vec<PlanError> {
         let check = self.partition_check.as_ref();
         if self.total.keys == 0 || check.is_some_and(|check| check.matching == check.checked) {
-            return Ok(());
+            return Vec::new();
         }
-        if self.topology.assumes_partitioner() {
+        let partitioner = self.topology.assumes_partitioner().then(|| {
             let names = Partitioner::PRODUCERS
                 .map(Partitioner::short_name)
                 .join(", ");
@@ -296,46 +308,41 @@ impl Caveats {
                 format!("a key's partition depends on the producer's partitioner, one of: {names}");
             let writer = check.and_then(|check| Partitioner::named(check.writer.as_ref()?));
             message.extend(writer.map(|writer| format!("; the dump fits {}", writer.short_name())));
-            return Err(invalid("partitioner", message));
+            invalid("partitioner", message)
+        });
+        let key_type = self.key_type_question();
+        let key_type = key_type.map(|message| invalid("keyType", message));
+        partitioner.into_iter().chain(key_type).collect()
+    }
+
+    fn key_type_question(&self) -> Option<String> {
+        let kind = self.suspected_type();
+        if !self.has_records {
+            let hint = kind.map(|kind| format!(" (these keys look like {kind} values)"));
+            return self.topology.assumes_text().then(|| {
+                format!(
+                    "a key's owner depends on the type of the partition key{}, so give that type, \
+                     such as uuid, int, text,int or text",
+                    hint.unwrap_or_default()
+                )
+            });
         }
-        let Some(kind) = self.suspected_type() else {
-            return Ok(());
-        };
-        let question = match kind {
-            _ if !self.has_records => {
-                "owners depend on the column's type, so give that type, or text"
-            }
-            "int or bigint" => {
-                "partitions depend on the producer's serializer, so give integer, long or string"
-            }
-            "blob" => "partitions depend on the producer's serializer, so give hex or string",
+        let types = match kind? {
+            "int or bigint" => "integer, long or string",
+            "float or double" => "float, double or string",
+            "blob" => "hex or string",
             // Kafka has only a string serializer for the other kinds.
-            _ => return Ok(()),
+            _ => return None,
         };
-        let message = format!("these keys look like {kind} values, and their {question}");
-        Err(invalid("keyType", message))
+        Some(format!(
+            "these keys look like {} values, and their partitions depend on the producer's \
+             serializer, so give {types}",
+            kind?
+        ))
     }
 
     fn suspected_type(&self) -> Option<&'static str> {
         let (kind, keys) = self.suspected?;
         (2 * keys > self.total.keys.min(GUESSES_MAX)).then_some(kind)
     }
-}
-
-/// Quotes a key for a sentence, leaving out the middle of a long one.
-pub(crate) fn quoted(key: &[u8]) -> String {
-    let chars: Vec<_> = format::key(key).chars().collect();
-    let mark = if chars.contains(&'"') { '\'' } else { '"' };
-    if chars.len() <= QUOTED_MAX {
-        return format!("{mark}{}{mark}", String::from_iter(chars));
-    }
-    let (start, end) = (
-        &chars[..QUOTED_MAX / 2],
-        &chars[chars.len() - QUOTED_MAX / 2..],
-    );
-    format!(
-        "{mark}{}…{}{mark}",
-        String::from_iter(start),
-        String::from_iter(end)
-    )
 }

@@ -120,12 +120,9 @@ impl Report for Balance {
             hot_key_table(&self.hot_keys, input),
         ];
         Document {
-            details: vec![format!(
-                "Placement: {}, which hashes {}",
-                self.placement, self.input.hashed
-            )],
             notes: self.notes.clone(),
             ..Document::new("Balance proposal", &self.summary, tables)
+                .placed_by(&self.placement, &input.hashed)
         }
     }
 }

@@ -31,7 +31,7 @@ pub struct Comparison {
     pub recommended: Option<String>,
     /// The topology's own placement, then each algorithm with its default settings.
     pub contenders: Vec<Contender>,
-    /// The ring's peak load on today's nodes, by number of virtual nodes.
+    /// The ring's peak load on the nodes after the change, by number of virtual nodes.
     pub curve: Vec<CurvePoint>,
 }
 
@@ -217,23 +217,17 @@ impl Report for Comparison {
             .column("Note", |row| Cell::list(row.note.as_slice()));
         let curve = Table::of(
             "virtual-nodes",
-            &format!("Peak by virtual nodes, over {RINGS} rings"),
+            &format!("Peak by virtual nodes after the change, over {RINGS} rings"),
             &self.curve,
         )
         .column("Virtual nodes", |row| Cell::Count(row.virtual_nodes.into()))
         .column("5th percentile", |row| Cell::Factor(row.low))
         .column("Median", |row| Cell::Factor(row.median))
         .column("95th percentile", |row| Cell::Factor(row.high));
-        let details = vec![
-            format!(
-                "Placement: {}, which hashes {}",
-                self.placement, self.input.hashed
-            ),
-            format!(
-                "Peak: the busiest {}'s {} relative to its fair share, counting primaries",
-                self.input.terms.node, self.by
-            ),
-        ];
+        let details = vec![format!(
+            "Peak: the busiest {}'s {} relative to its fair share, counting primaries",
+            self.input.terms.node, self.by
+        )];
         Document {
             details,
             notes: self.notes.clone(),
@@ -242,6 +236,7 @@ impl Report for Comparison {
                 &self.summary,
                 [algorithms.build(), curve.build()],
             )
+            .placed_by(&self.placement, &self.input.hashed)
         }
     }
 }

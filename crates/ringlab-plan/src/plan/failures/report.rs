@@ -189,16 +189,10 @@ impl Report for Failures {
             self.table("hosts", "One host", &self.hosts),
         ];
         let mut details = if self.topics.is_empty() {
-            vec![
-                format!(
-                    "Placement: {}, which hashes {}",
-                    self.placement, self.input.hashed
-                ),
-                format!(
-                    "Copies: {}; a read needs {} and a write {}",
-                    self.copies, self.read_quorum, self.write_quorum
-                ),
-            ]
+            vec![format!(
+                "Copies: {}; a read needs {} and a write {}",
+                self.copies, self.read_quorum, self.write_quorum
+            )]
         } else {
             vec![format!("Topics: {}", list(&self.topics))]
         };
@@ -208,10 +202,16 @@ impl Report for Failures {
             count(self.pairs_with_losses),
             count(self.pairs_evaluated)
         ));
-        Document {
+        let document = Document {
             details,
             notes: self.notes.clone(),
             ..Document::new("Failure impact", &self.summary, tables)
+        };
+        // A report on several topics places no keys.
+        if self.topics.is_empty() {
+            document.placed_by(&self.placement, &self.input.hashed)
+        } else {
+            document
         }
     }
 }

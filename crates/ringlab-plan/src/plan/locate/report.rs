@@ -122,12 +122,9 @@ impl Report for Locations {
             rows: self.keys.iter().map(|key| self.row(key)).collect(),
         };
         Document {
-            details: vec![format!(
-                "Placement: {}, which hashes {}",
-                self.placement, self.hashed
-            )],
             notes: self.notes.clone(),
             ..Document::new("Key locations", &self.summary, [table])
+                .placed_by(&self.placement, &self.hashed)
         }
     }
 }

@@ -188,10 +188,7 @@ impl Plan {
     }
 
     fn details(&self) -> Vec<String> {
-        let mut details = vec![format!(
-            "Placement: {}, which hashes {}",
-            self.placement, self.input.hashed
-        )];
+        let mut details = Vec::new();
         if !self.has_loads() {
             return details;
         }
@@ -263,7 +260,7 @@ impl Report for Plan {
         Document {
             details: self.details(),
             notes: self.notes.clone(),
-            ..Document::new(title, &self.summary, tables)
+            ..Document::new(title, &self.summary, tables).placed_by(&self.placement, &input.hashed)
         }
     }
 }

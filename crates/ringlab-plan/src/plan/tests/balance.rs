@@ -103,11 +103,11 @@ fn a_plan_gives_both_peaks_unless_it_is_told_whether_machines_are_resized() {
         format::factor(proposal.peak_after),
         format::factor(staged.peak_after)
     );
-    assert!(staged.document().details[1].contains(&both), "{both}");
+    assert!(staged.document().details[0].contains(&both), "{both}");
 
     let removal = Change::Edits(vec![Edit::Remove("192.0.2.1:80".into())]);
     let removed = run(plan(&before, &removal, &options), &keys);
-    assert!(removed.document().details[1].ends_with(" after"));
+    assert!(removed.document().details[0].ends_with(" after"));
 }
 
 #[test]

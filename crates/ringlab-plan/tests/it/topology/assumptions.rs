@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use ringlab_plan::internal::Dump;
+use ringlab_plan::placement::topology::HaproxyVersion;
 use ringlab_plan::plan::{self, Analysis, Change, Migration, Options, PlanError};
 
 use super::*;
@@ -129,13 +130,16 @@ fn an_assumption_is_saved_and_can_be_settled_later() {
 }
 
 #[test]
-fn cassandra_keys_that_look_like_numbers_need_a_type() {
+fn cassandra_keys_always_need_a_type() {
     let mut options = ParseOptions::default();
     (options.replicas, options.simple_strategy) = (Some(1), true);
     let text = fixture("cassandra-two-datacenters.txt");
     let mut ring = Topology::parse(text.as_bytes(), &options).unwrap();
-    assert_eq!(asked(plan::locate(&ring, keys("user:"))), None);
-    assert_eq!(asked(plan::locate(&ring, keys(""))), Some("keyType"));
+    assert_eq!(asked(plan::locate(&ring, keys("user:"))), Some("keyType"));
+    let (list, change) = (parse("a\nb\n").unwrap(), Change::To(ring.clone().into()));
+    let mut analysis = plan::plan(&list, &change, &Options::default()).unwrap();
+    analysis.push(b"user:1", 1, None).unwrap();
+    assert_eq!(asked(analysis.finish()), Some("keyType"));
     ring.settle(None, "int".parse().ok()).unwrap();
     assert_eq!(asked(plan::locate(&ring, keys(""))), None);
 }
@@ -156,6 +160,7 @@ fn one_replication_factor_needs_a_strategy_where_that_decides_the_replicas() {
     ] {
         let parse = |options: &ParseOptions| Topology::parse(ring(racks).as_bytes(), options);
         let [mut simple, mut network] = [(); 2].map(|()| ParseOptions::default());
+        (simple.key_type, network.key_type) = ("text".parse().ok(), "text".parse().ok());
         (simple.replicas, network.datacenters) = (Some(factor), vec![("east".into(), factor)]);
         assert_eq!(parse(&simple).is_err(), asks, "{racks} {factor}");
         simple.simple_strategy = true;
@@ -199,5 +204,159 @@ fn of_two_columns_that_could_name_the_nodes_neither_is_preferred() {
     for (header, name) in [("name,ip", "a"), ("hostname,name", "192.0.2.1")] {
         let list = parse(&format!("{header}\na,192.0.2.1\n")).unwrap();
         assert_eq!(list.nodes()[0].name, name);
+    }
+}
+
+#[test]
+fn an_unknown_partitioner_is_not_needed_to_compare_partitioners() {
+    let partition = |name: &str| {
+        topic(Some(name), None)
+            .owner(b"user:2")
+            .unwrap()
+            .to_string()
+    };
+    for (names, first) in [(&["all"][..], "java"), (&["sarama", "java"], "sarama")] {
+        let names = Vec::from_iter(names.iter().map(ToString::to_string));
+        let mut locator = plan::Locator::new(&topic(None, None), &names).unwrap();
+        let located = locator.locate_all(["user:2"]).unwrap();
+        assert!(
+            located
+                .summary
+                .starts_with(&format!("Under kafka-{first}, "))
+        );
+        assert_eq!(located.keys[0].owners, [partition(first)]);
+        for (name, found) in located.algorithms.iter().zip(&located.keys[0].alternatives) {
+            assert_eq!(*found, Some(partition(name)));
+        }
+    }
+}
+
+#[test]
+fn haproxy_places_keys_as_the_given_release_does() {
+    let keys = include_str!("../../../vectors/systems/keys.txt");
+    for (versions, recording) in [
+        (
+            ["2.6", "3.2.7", "3.3"],
+            include_str!("../../../vectors/systems/haproxy-weighted.txt"),
+        ),
+        (
+            ["3.0.11-1+deb13u4", "3.1.0", "3.2.6"],
+            include_str!("../../../vectors/releases/haproxy-3.0-weighted.txt"),
+        ),
+    ] {
+        let (nodes, owners) = recording.split_once("owners\n").unwrap();
+        let mut config = "backend b\n balance hdr(x-key)\n hash-type consistent\n".to_owned();
+        for node in nodes.lines().skip(1) {
+            let [_, name, weight, _] = Vec::from_iter(node.split(' '))[..] else {
+                panic!("{node}");
+            };
+            config += &format!(" server {name} {name} weight {weight}\n");
+        }
+        let mut options = ParseOptions::default();
+        let error = Topology::parse(config.as_bytes(), &options).unwrap_err();
+        assert!(error.to_string().contains("haproxy -v"), "{error}");
+        Topology::parse(
+            config.replace("consistent", "map-based").as_bytes(),
+            &options,
+        )
+        .unwrap();
+        for version in versions {
+            options.haproxy_version = version.parse().ok();
+            let backend = Topology::parse(config.as_bytes(), &options).unwrap();
+            let owner = |key: &str| backend.owner(key.as_bytes()).unwrap().to_string();
+            assert!(
+                String::from_iter(keys.lines().map(owner)) == owners.replace('\n', ""),
+                "{version}"
+            );
+        }
+    }
+    for version in ["3.0", "3", "latest"] {
+        assert!(version.parse::<HaproxyVersion>().is_err(), "{version}");
+    }
+}
+
+#[test]
+fn a_first_line_that_could_be_a_heading_is_asked_about() {
+    for list in [
+        "Backend\r\ncache-1\r\ncache-2",
+        "Pool\namber\nbirch",
+        "hosts\namber\nbirch",
+    ] {
+        let error = parse(list).unwrap_err().to_string();
+        assert!(error.ends_with("could be a heading or a node"), "{error}");
+        for (is_heading, nodes) in [(true, 2), (false, 3)] {
+            let mut options = ParseOptions::default();
+            options.topology_header = Some(is_heading);
+            assert_eq!(
+                Topology::parse(list.as_bytes(), &options)
+                    .unwrap()
+                    .nodes()
+                    .len(),
+                nodes
+            );
+        }
+    }
+    for list in [
+        "amber\nbirch",
+        "Amber\nBirch",
+        "big 2\ndb-1",
+        "host\ndb-1\ndb-2",
+        r#"["main","db-1"]"#,
+    ] {
+        assert_eq!(parse(list).unwrap().nodes().len(), 2, "{list}");
+    }
+}
+
+#[test]
+fn a_new_server_needs_a_port_where_that_is_hashed() {
+    let named = "p:\n servers:\n - 192.0.2.1:6379:1 cache-1\n";
+    let nginx = "upstream p { hash $uri consistent; server 192.0.2.1:6379; }";
+    for (text, node, asks) in [
+        (
+            "p:\n servers:\n - 192.0.2.1:6379:1\n",
+            "cache.example weight=2",
+            true,
+        ),
+        (named, "192.0.2.9", true),
+        (named, "cache-2", false),
+        (nginx, "192.0.2.9", true),
+        (nginx, "server 192.0.2.9;", false),
+        (
+            "backend p\n balance uri\n server a 192.0.2.1:6379\n",
+            "192.0.2.9",
+            false,
+        ),
+        ("a:6379\nb:6379\n", "c", true),
+        ("a:6379\nb:6379\n", "c name=c", false),
+        ("a:6379\nb\n", "c", false),
+    ] {
+        let error = parse(text).unwrap().new_node(node).err();
+        let advises = error.map(|error| error.to_string().contains(":6379"));
+        assert_eq!(advises, asks.then_some(true), "{node} in {text}");
+    }
+}
+
+#[test]
+fn a_new_server_is_checked_as_in_its_file() {
+    let file = "p:\n servers:\n - 192.0.2.1:6379:1 cache-1\n";
+    let pool = parse(file).unwrap();
+    for line in [
+        "192.0.2.4:6379:2.5 cache-4",
+        "192.0.2.4:99999:1",
+        "192.0.2.4:6379:0",
+        "192.0.2.4:6379:1 a b",
+    ] {
+        let in_file = parse(&format!("{file} - {line}\n"))
+            .unwrap_err()
+            .to_string();
+        let added = pool.new_node(line).unwrap_err().to_string();
+        assert!(in_file.ends_with(&added), "{in_file} / {added}");
+    }
+    for description in [
+        "192.0.2.4:99999",
+        "192.0.2.4:6379:x name=a",
+        "192.0.2.4:6379 weight=0",
+    ] {
+        assert!(pool.new_node(description).is_err(), "{description}");
     }
 }

@@ -93,7 +93,7 @@ fn a_change_to_another_kind_of_key_is_estimated_or_unknown() {
 
     let text = headlines::run(analysis()).document().text(10);
     assert!(
-        text.starts_with("What the change moves is unknown"),
+        text.contains("\n\nWhat the change moves is unknown"),
         "{text}"
     );
     assert!(!text.contains("Copies to make") && !text.contains("Keys after"));

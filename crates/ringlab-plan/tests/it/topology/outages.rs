@@ -211,6 +211,7 @@ fn cassandra_headlines_follow_from_the_replicas() {
                 failed.extend(has_failed.then_some(name));
             }
         }
+        parsing.key_type = "text".parse().ok();
         let topology = Topology::parse(text.as_bytes(), &parsing)?;
         let copies_in = |prefix: &str, key: &str, down: &[String]| {
             let owners = Location::new(&topology, key.as_bytes()).owners;

@@ -22,7 +22,7 @@ const REFUSED: [(&str, &str); 6] = [
 ];
 
 fn options(file: &str) -> ParseOptions {
-    let mut options = ParseOptions::default();
+    let mut options = recorded_release(&fixture(file));
     match file {
         "cassandra-two-datacenters.txt" => {
             options.datacenters = vec![("east".into(), 2), ("west".into(), 2)]

@@ -40,7 +40,7 @@ fn every_recorded_file_and_placement_survives() {
         let folder = format!("{}/vectors/{folder}", env!("CARGO_MANIFEST_DIR"));
         for file in std::fs::read_dir(folder).unwrap() {
             let text = std::fs::read(file.unwrap().path()).unwrap();
-            let mut options = ParseOptions::default();
+            let mut options = recorded_release(&String::from_utf8_lossy(&text));
             options.all_topics = true;
             let needs_replicas =
                 Topology::inspect(&text, None).is_ok_and(|file| file.needs_replicas);

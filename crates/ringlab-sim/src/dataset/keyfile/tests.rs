@@ -13,12 +13,23 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 use crate::dataset::loading::{Format, ImportReport, Loaded};
 
+/// Reads a file. If it asks how, the answer is that it has no header, and its keys come first.
 fn read(chunks: &[&[u8]]) -> Result<Loaded, ReadError> {
-    let mut file = KeyFile::new("keys", None);
-    for chunk in chunks {
-        file.feed(chunk)?;
-    }
-    Ok(file.complete()?.finish())
+    let attempt = |options| {
+        let mut file = KeyFile::with_options("keys", None, options);
+        chunks.iter().try_for_each(|chunk| file.feed(chunk))?;
+        Ok(file.complete()?.finish())
+    };
+    attempt(Options::default()).or_else(|error| match error {
+        ReadError::Option { .. } => attempt(first_column()),
+        other => Err(other),
+    })
+}
+
+fn first_column() -> Options {
+    let mut options = Options::default();
+    (options.header, options.key_column) = (Some(false), Some("1".to_owned()));
+    options
 }
 
 fn gzip(bytes: &[u8]) -> Vec<u8> {
@@ -121,7 +132,7 @@ fn accepts_columns_in_any_order() {
     let keys = [("a", 5, 9), ("b", 6, 2)];
     check("bytes,key,requests\n9,a,5\n,b,6\n", Format::Csv, &keys, &[]);
     check(
-        "Size\tLicense\tName\tDownloads\n9\tMIT\ta\t5\n\t\tb\t6\n",
+        "Size\tLicense\tKey\tDownloads\n9\tMIT\ta\t5\n\t\tb\t6\n",
         Format::Tsv,
         &keys,
         &[],
@@ -238,7 +249,7 @@ fn hash_tags_and_quoted_headers_are_not_json() {
 #[test]
 fn parses_json_objects_and_strings() {
     let text = "{\"key\":\"a\",\"requests\":5,\"bytes\":9}\n\"b\\n\"\r\n\n\
-        {\"downloads\":7,\"name\":\"c\",\"license\":null}\n{\"key\":\"d\",\"count\":\"0\",\"size\":1.0}";
+        {\"downloads\":7,\"key\":\"c\",\"license\":null}\n{\"key\":\"d\",\"count\":\"0\",\"size\":1.0}";
     let keys = [("a", 5, 9), ("b\n", 1, 3), ("c", 7, 2), ("d", 0, 1)];
     check(text, Format::JsonLines, &keys, &[]);
 }
@@ -255,7 +266,7 @@ fn parses_sample() {
 
 #[test]
 fn reports_progress() {
-    let mut file = KeyFile::new("keys", Some(80_000));
+    let mut file = KeyFile::with_options("keys", Some(80_000), first_column());
     let row = b"a,1\n";
     file.feed(&row.repeat(20_000)).unwrap();
     let progress = file.progress();

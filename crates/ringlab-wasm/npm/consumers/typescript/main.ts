@@ -50,8 +50,9 @@ export function place(text: string, copies: Copies, node: WeightedNode): PlacedN
   const assigned: string | undefined = maglev.release('a').assign('key');
   const first: string[] = InlinePlacement.fromText('nginx', text, 'cache').first('key', 3);
   const cassandra = Placement.fromText('cassandra', text, copies);
-  Placement.fromText('cassandra', text, { dc1: 2, dc2: 1 });
-  Placement.fromText('cassandra', text);
+  Placement.fromText('cassandra', text, { dc1: 2, dc2: 1, keyType: 'uuid' });
+  Placement.fromText('cassandra', text, { keyType: 'text' });
+  Placement.fromText('haproxy', text, { haproxyVersion: '2.8' });
   console.log(primary, assigned, first, cassandra.algorithm, Placement.names.length);
   const many: (string | undefined)[] = new Algorithms('jump', ['a']).clone().primaryMany(['key']);
   // @ts-expect-error texts are read by ringlab/import

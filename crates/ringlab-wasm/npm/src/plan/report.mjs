@@ -19,6 +19,7 @@ export class Report {
    */
   constructor([result, document], keyFile) {
     Object.assign(this, result, keyFile && { keyFile });
+    if (keyFile) document.inputs.unshift(keyFile.heading);
     document.notes.push(...(keyFile?.sentences ?? []));
     this.#document = document;
   }

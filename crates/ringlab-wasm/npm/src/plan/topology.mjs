@@ -19,6 +19,8 @@ const PARSE_OPTIONS = [
   'datacenters',
   'simpleStrategy',
   'keyType',
+  'haproxyVersion',
+  'topologyHeader',
   'allowUnassignedSlots',
   ...LIST_OPTIONS,
 ];

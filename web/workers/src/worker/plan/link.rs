@@ -3,12 +3,14 @@
 //! Its topology is a saved one. In `plan1.` links, which still open, it is a text of its own system.
 //! A plan that has suggested weights is `plan3.`, which is otherwise the same.
 
+use ringlab_plan::internal::without_comment;
 use ringlab_sim::internal::engine::protocol::ClusterSpec;
 use ringlab_sim::internal::lab::protocol::LinkError;
 use ringlab_sim::internal::spec::FRAGMENT_BYTES_MAX;
 
 use super::topology::save;
 use crate::wire::link::SharedPlan;
+use crate::wire::plan::{Inputs, Staged};
 use crate::worker::packing::{pack, unpack};
 
 #[cfg(test)]
@@ -26,7 +28,7 @@ pub(crate) fn encode(
     spec: &ClusterSpec,
     run: &str,
 ) -> Result<String, String> {
-    plan.inputs.config = save(&plan.inputs.config, spec)?;
+    strip(&mut plan.inputs, spec)?;
     Ok(pack_plan(&plan)? + run)
 }
 
@@ -35,12 +37,23 @@ pub(crate) fn encode_prefix(
     mut plan: SharedPlan,
     spec: &ClusterSpec,
 ) -> Option<Result<String, String>> {
-    plan.inputs.config = save(&plan.inputs.config, spec).ok()?;
+    strip(&mut plan.inputs, spec).ok()?;
     Some(if plan == SharedPlan::default() {
         Ok(String::new())
     } else {
         pack_plan(&plan)
     })
+}
+
+/// Leaves out the pasted text, and the comments on added servers.
+fn strip(inputs: &mut Inputs, spec: &ClusterSpec) -> Result<(), String> {
+    for change in &mut inputs.changes {
+        if let Staged::Add(line) = change {
+            *line = without_comment(line).to_owned();
+        }
+    }
+    inputs.config = save(&inputs.config, spec)?;
+    Ok(())
 }
 
 fn pack_plan(plan: &SharedPlan) -> Result<String, String> {

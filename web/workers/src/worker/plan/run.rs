@@ -79,7 +79,8 @@ impl Run {
         let choices = topology::choices(config);
         let before = topology::open(config, &choices, &self.spec);
         Planner::reply(&(self.id, Reply::Choices(choices)));
-        let before = before.map_err(|error| Problem::Topology(error.to_string()))?;
+        let mut before = before.map_err(|error| Problem::Topology(error.to_string()))?;
+        topology::default_to_text(&mut before, config, &self.keys).map_err(PlanError::from)?;
         Planner::reply(&(self.id, Reply::Outline(outline::describe(&before, changes))));
         let change = topology::change(&before, changes)?;
         Ok(match task {

@@ -2,8 +2,10 @@
 
 use std::error::Error;
 
+use ringlab_core::keyspace::Keyspace;
 use ringlab_core::ring::{NodeId, NodeSpec, Ring, RingError, Weight};
 use ringlab_core::store::model::settings::Setting;
+use ringlab_plan::internal::looks_typed;
 use ringlab_plan::placement::PlacementError;
 use ringlab_plan::placement::registry::{self, Family};
 use ringlab_plan::placement::topology::{Edit, Node, ParseOptions, Source, Topology};
@@ -26,6 +28,7 @@ pub(super) fn save(config: &Config, spec: &ClusterSpec) -> Result<Config, String
     Ok(Config {
         text: serde_json::to_string_pretty(&topology).map_err(|error| error.to_string())?,
         is_local_quorum: config.is_local_quorum,
+        has_defaults: config.has_defaults && topology.assumes_text(),
         ..Config::default()
     })
 }
@@ -60,6 +63,8 @@ pub(super) fn choices(config: &Config) -> Choices {
         return choices;
     };
     choices.key_types = contents.key_types.map(str::to_owned);
+    choices.has_haproxy_version = contents.system == Source::Haproxy;
+    choices.may_have_header = contents.may_have_header;
     choices.has_topics = contents.system == Source::Kafka;
     choices.has_local_quorum =
         contents.needs_replicas && contents.datacenters.len() > 1 && !config.is_simple;
@@ -124,6 +129,12 @@ pub(super) fn open(
         return Ok(topology);
     }
     options.pool.clone_from(&choices.pool);
+    let version = Some(config.haproxy_version.trim()).filter(|text| !text.is_empty());
+    let version = version.or(config.has_defaults.then_some("2.6"));
+    let version = version.filter(|_| choices.has_haproxy_version);
+    options.haproxy_version = version.map(str::parse).transpose()?;
+    let has_header = config.has_header.or(config.has_defaults.then_some(false));
+    options.topology_header = has_header.filter(|_| choices.may_have_header);
     match &choices.datacenters {
         Some(names) if config.is_simple || names.is_empty() => {
             options.replicas = Some(config.factor(WHOLE_CLUSTER));
@@ -138,6 +149,20 @@ pub(super) fn open(
         None => {}
     }
     Ok(Topology::parse(config.text.as_bytes(), &options)?)
+}
+
+/// Takes Cassandra's keys for text if `config` allows that, and the first of them look like it.
+pub(super) fn default_to_text(
+    topology: &mut Topology,
+    config: &Config,
+    keys: &Keyspace,
+) -> Result<(), PlacementError> {
+    let sample = 0..keys.len().min(1_000);
+    let typed = sample.clone().filter(|&row| looks_typed(keys.key(row)));
+    if config.has_defaults && !topology.is_kafka() && 2 * typed.count() <= sample.len() {
+        topology.settle(None, Some("text".parse()?))?;
+    }
+    Ok(())
 }
 
 /// Returns whether a file is a topology rather than keys. Any list of keys would pass for a list of

@@ -233,12 +233,9 @@ impl<'a> Section<'a> {
                 "this rule changes the hashed value, so keys must be in the changed form",
             ),
         ];
-        let version = "placed as by HAProxy 2.6; releases of 3.0 to 3.2 from before October 2025 \
-                       use other ring points";
         assumptions
             .into_iter()
             .filter_map(|(word, message)| Some(word?.warning(message)))
-            .chain(proxy.is_consistent.then(|| version.to_owned()))
             .collect()
     }
 }

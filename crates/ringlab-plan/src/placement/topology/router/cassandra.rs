@@ -185,19 +185,9 @@ fn sorted_tokens(nodes: &[Node], partitioner: Partitioner) -> Result<Vec<i128>, 
     Ok(tokens.into_iter().collect())
 }
 
-/// Returns the value that all members share for an attribute that a new node omits.
-fn shared<'a>(
-    attribute: &str,
-    values: impl Iterator<Item = &'a Option<String>>,
-) -> Result<Option<String>, PlacementError> {
-    let values: BTreeSet<&String> = values.flatten().collect();
-    if values.len() > 1 {
-        return Err(invalid(format!(
-            "the new node needs {attribute}=NAME; the ring has: {}",
-            list(values)
-        )));
-    }
-    Ok(values.into_iter().next().cloned())
+/// Returns the distinct values of an attribute.
+fn values<'a>(values: impl Iterator<Item = &'a Option<String>>) -> BTreeSet<&'a String> {
+    values.flatten().collect()
 }
 
 impl Router for TokenRouter {
@@ -376,33 +366,42 @@ impl Router for TokenRouter {
         })
     }
 
-    fn admit(&self, node: &mut Node, members: &[Node]) -> Result<(), PlacementError> {
+    fn missing(&self, node: &Node, members: &[Node]) -> Vec<(&'static str, String)> {
+        let mut missing = Vec::new();
         if node.tokens.is_empty() {
-            return Err(invalid(format!(
-                "{:?} needs its tokens: add tokens=COUNT or tokens=T1,T2,..., or compare with a \
-                 second ring",
-                node.name
-            )));
+            let hint = "a number of random tokens, or their positions as T1,T2,...";
+            missing.push(("tokens=COUNT", hint.to_owned()));
         }
+        if matches!(self.strategy, CassandraStrategy::NetworkTopology(_)) {
+            let datacenters = values(members.iter().map(|member| &member.datacenter));
+            let is_local =
+                |it: &&Node| node.datacenter.is_none() || it.datacenter == node.datacenter;
+            let racks = values(members.iter().filter(is_local).map(|member| &member.zone));
+            for (attribute, given, known) in [
+                ("dc=NAME", &node.datacenter, datacenters),
+                ("rack=NAME", &node.zone, racks),
+            ] {
+                if given.is_none() && known.len() > 1 {
+                    missing.push((attribute, format!("the ring has: {}", list(known))));
+                }
+            }
+        }
+        missing
+    }
+
+    fn admit(&self, node: &mut Node, members: &[Node]) -> Result<(), PlacementError> {
         node.weight = node.tokens.len() as f64;
         if !matches!(self.strategy, CassandraStrategy::NetworkTopology(_)) {
             return Ok(());
         }
-        if node.datacenter.is_none() {
-            node.datacenter = shared("dc", members.iter().map(|member| &member.datacenter))?;
-        }
-        let local = || {
-            members
-                .iter()
-                .filter(|member| member.datacenter == node.datacenter)
-        };
-        if local().next().is_none() {
+        // What is not missing is the same for every member.
+        let is_local = |it: &&Node| node.datacenter.is_none() || it.datacenter == node.datacenter;
+        let Some(local) = members.iter().find(is_local) else {
             let name = node.datacenter.as_deref().unwrap_or_default();
             return Err(invalid(format!("the ring has no datacenter {name:?}")));
-        }
-        if node.zone.is_none() {
-            node.zone = shared("rack", local().map(|member| &member.zone))?;
-        }
+        };
+        node.datacenter.clone_from(&local.datacenter);
+        node.zone = node.zone.take().or_else(|| local.zone.clone());
         Ok(())
     }
 

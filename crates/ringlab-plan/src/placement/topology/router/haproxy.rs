@@ -25,6 +25,10 @@ pub(crate) struct Haproxy {
     pub(crate) all_backups: bool,
     /// The `default-server` weight at the end of the section.
     pub(crate) default_weight: Option<u32>,
+    /// Whether this is one of the releases that hash a server's id to find its points.
+    #[cfg_attr(feature = "serde", serde(default))]
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "std::ops::Not::not"))]
+    pub(crate) hashes_ids: bool,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -86,7 +90,7 @@ impl Haproxy {
     }
 
     pub(super) fn ring(&self, servers: &[WeightedNode]) -> Result<Continuum, PlacementError> {
-        proxies::haproxy(servers, self.hash.function(self.avalanche))
+        proxies::haproxy(servers, self.hash.function(self.avalanche), self.hashes_ids)
     }
 
     pub(super) fn system(&self) -> Option<System> {
@@ -103,7 +107,8 @@ impl Haproxy {
                     ..
                 }
         );
-        if !self.is_consistent || !hashes_sample_unchanged || self.case.is_some() {
+        if !self.is_consistent || !hashes_sample_unchanged || self.case.is_some() || self.hashes_ids
+        {
             return None;
         }
         match (self.hash, self.avalanche) {
@@ -213,6 +218,7 @@ impl Router for Backend {
             is_consistent,
             hash,
             avalanche,
+            hashes_ids,
             ..
         } = self.settings;
         let method = if is_consistent {
@@ -221,7 +227,12 @@ impl Router for Backend {
             "map-based"
         };
         let modifier = if avalanche { ", avalanche" } else { "" };
-        format!("HAProxy ({method}, {}{modifier})", hash.name())
+        let points = if is_consistent && hashes_ids {
+            ", points of early 3.x"
+        } else {
+            ""
+        };
+        format!("HAProxy ({method}, {}{modifier}{points})", hash.name())
     }
 
     fn algorithm(&self) -> Option<Descriptor> {

@@ -26,7 +26,6 @@ fn reports_bad_row_reasons() {
     let too_long = "the key has 65537 bytes; the limit is 65536";
     bad_row("a,1", ",1", "the key is empty");
     bad_row("a,1", "b,-1", &format!("requests \"-1\": {whole}"));
-    bad_row("a,1", "b,1.5", &format!("requests \"1.5\": {whole}"));
     bad_row(
         "a,1",
         "b,99999999999999999999",

@@ -5,9 +5,9 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab_plan::placement::Topology;
 
-use super::super::topology::{change, choices, open};
+use super::super::topology::{change, choices, default_to_text, open};
 use super::*;
-use crate::wire::plan::{Config, Inputs, Question, Staged};
+use crate::wire::plan::{Config, Question};
 
 fn topology(config: &Config) -> Topology {
     open(config, &choices(config), &ClusterSpec::fresh(1)).unwrap()
@@ -19,6 +19,7 @@ fn share(text: &str, changes: Vec<Staged>) -> Result<SharedPlan, String> {
         ..Inputs::default()
     };
     inputs.config.text = text.to_owned();
+    inputs.config.haproxy_version = "3.0.11".to_owned();
     let fragment = encode(
         SharedPlan {
             inputs,
@@ -67,6 +68,46 @@ fn a_shared_topic_still_takes_a_partitioner() {
     assert!(topology(&config).assumes_partitioner());
     config.algorithm = Some("kafka-sarama".to_owned());
     assert_eq!(topology(&config).name(), "kafka-sarama");
+}
+
+#[test]
+fn an_added_server_is_shared_without_its_comment() {
+    let add = |line: &str| vec![Staged::Add(line.to_owned())];
+    for server in [r#"- "192.0.2.4:6379:1 cache-4""#, "server a:80;"] {
+        for comment in ["  # auth hunter2", "#hunter2"] {
+            let shared = share("a\nb", add(&format!("{server}{comment}"))).unwrap();
+            assert_eq!(shared.inputs.changes, add(server));
+        }
+    }
+}
+
+#[test]
+fn a_shared_backend_keeps_its_release() {
+    let text = include_str!("../../../../../src/views/plan/examples/haproxy.cfg");
+    let shared = topology(&share(text, Vec::new()).unwrap().inputs.config);
+    assert!(shared.description().contains("early 3.x"));
+}
+
+#[test]
+fn a_plan_from_before_a_question_existed_has_its_usual_answer() {
+    let keys = ringlab_sim::internal::lab::words::keyspace();
+    for text in [
+        include_str!("../../../../../src/views/plan/examples/haproxy.cfg"),
+        include_str!("../../../../../src/views/plan/examples/cassandra.txt"),
+        "main\ndb-1\n",
+    ] {
+        let mut config: Config =
+            serde_json::from_value(serde_json::json!({ "text": text })).unwrap();
+        for is_saved in [true, false] {
+            config.has_defaults = is_saved;
+            let opened = open(&config, &choices(&config), &ClusterSpec::fresh(1));
+            let is_settled = opened.is_ok_and(|mut topology| {
+                default_to_text(&mut topology, &config, &keys).unwrap();
+                !topology.assumes_text()
+            });
+            assert_eq!(is_settled, is_saved, "{text}");
+        }
+    }
 }
 
 #[test]

@@ -1,6 +1,6 @@
-//! Warns when a log's keys are not what the topology hashes, and offers the column that is.
+//! Says which column the keys are from. Warns when a log's keys are not what the topology hashes, and offers the column that is.
 
-use ringlab_sim::internal::dataset::reader::{Role, Syntax};
+use ringlab_sim::internal::dataset::reader::{Options, Report, Role, Syntax};
 use ringlab_sim::internal::engine::protocol::KeySource;
 use yew::prelude::*;
 
@@ -9,10 +9,11 @@ use super::reading::use_reading;
 use crate::hooks::use_shared;
 use crate::ui::widgets::{Notice, Tone};
 use crate::wire::keys::{KeysRequest, Reading};
+use crate::wire::plan::Outline;
 
 /// All views share the keys, so a new topology does not replace them unasked.
 #[component]
-pub(super) fn LogColumnNotice() -> Html {
+pub(super) fn KeyColumn() -> Html {
     let (shared, outline) = (use_shared(), use_planner().results.outline);
     let (reading, send) = use_reading();
     let is_in_use = |reading: &&Reading| match shared.spec.as_ref().map(|spec| &spec.keys) {
@@ -21,10 +22,27 @@ pub(super) fn LogColumnNotice() -> Html {
     };
     let Some(Reading {
         options, report, ..
-    }) = reading.as_ref().filter(is_in_use)
+    }) = reading
+        .as_ref()
+        .filter(is_in_use)
+        .filter(|it| it.report.example.is_some())
     else {
         return Html::default();
     };
+    html! {
+        <>
+            <p class="muted small plan-inputs">{ report.heading() }</p>
+            { log_notice(options, report, &outline, send) }
+        </>
+    }
+}
+
+fn log_notice(
+    options: &Options,
+    report: &Report,
+    outline: &Outline,
+    send: Callback<KeysRequest>,
+) -> Html {
     let is_log = matches!(report.format, Some(Syntax::AccessLog | Syntax::TcpLog));
     let used = report
         .columns
