@@ -18,6 +18,10 @@ struct Engine;
 
 #[wasm_bindgen(js_class = RinglabEngine)]
 #[expect(unreachable_pub, reason = "wasm-bindgen exports only public methods")]
+#[cfg_attr(
+    not(target_family = "wasm"),
+    expect(dead_code, reason = "only JavaScript calls these")
+)]
 impl Engine {
     #[wasm_bindgen(js_name = createStore)]
     #[expect(clippy::too_many_arguments, reason = "they are the constructor's")]
