@@ -1,6 +1,6 @@
 //! The store's main uses, on the core's `Cluster`.
 
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use ringlab_core::Cluster;
 use ringlab_core::kv::{Code, WriteOptions};
@@ -68,7 +68,9 @@ fn concurrent_writes_are_siblings_until_a_reader_merges_them() {
 
 #[test]
 fn a_value_expires_at_its_deadline() {
-    let mut cluster = three_nodes();
+    let start = UNIX_EPOCH + Duration::from_secs(1_800_000_000);
+    let builder = Cluster::builder().nodes(["a", "b", "c"]);
+    let mut cluster = builder.start_time(start).build().unwrap();
     let for_a_minute = WriteOptions::new().ttl(Duration::from_secs(60));
     cluster.put_with("session", "ada", for_a_minute).unwrap();
     cluster.advance(Duration::from_secs(59));
