@@ -32,7 +32,7 @@ pub use self::wrapper::Wrapper;
 pub const CASES: &str = include_str!("../cases.json");
 
 const SECOND: Duration = Duration::from_secs(1);
-/// Only a broken store takes this long for one behaviour.
+/// The time limit of each test in the suite. Only a store that hangs reaches it.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Checks every behaviour on an empty store that has no faults. This needs no runtime.

@@ -24,7 +24,7 @@ pub struct ImportOptions {
 pub struct Imported {
     /// The number of records applied.
     pub keys: u64,
-    /// How many of those had expired.
+    /// How many of `keys` had already expired.
     pub expired: u64,
     /// The number of records that [`ImportOptions::missing_only`] left out.
     pub kept: u64,

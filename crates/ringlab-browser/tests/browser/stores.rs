@@ -1,4 +1,4 @@
-//! What both stores have in common.
+//! Tests that apply to both `SavedStore` and `ServerStore`.
 
 use std::time::Duration;
 

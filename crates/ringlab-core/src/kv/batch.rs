@@ -7,7 +7,7 @@ use super::{Code, Error, Operation, Outcome, Result, Store};
 /// The most operations that a store without batches is given at once.
 const GROUP_MAX: usize = 64;
 
-/// Sends the valid operations, and returns a result for every one.
+/// Returns a result for each operation, in order. An invalid one gets its error, and is not sent.
 pub(super) async fn run(store: &impl Store, operations: Vec<Operation>) -> Vec<Result<Outcome>> {
     let (mut valid, mut checks) = (Vec::new(), Vec::new());
     for operation in operations {

@@ -123,7 +123,8 @@ impl SharedPoll {
         (!state.has_ended).then_some(Round { ids, keys, wait })
     }
 
-    /// Answers the waiters of a request, and returns whether a newcomer joined during it.
+    /// Gives the result of a long poll to the watches that wait for it. Returns whether another watch
+    /// began while that poll was in progress.
     fn settle(&self, ids: &[u64], result: Result<Changes>) -> bool {
         let fail_all = |error| Vec::from_iter(iter::repeat_n(Err(error), ids.len()).enumerate());
         let mut state = self.state();
