@@ -40,7 +40,7 @@ use crate::oracle::{KeyHistory, Oracle};
 use crate::script::{Action, Choice, Keep, Recipients};
 use crate::settings_bounds::SettingsBounds;
 use crate::trial::{Trial, TrialAction};
-use crate::workload::api::{Restart, Server};
+use crate::workload::api::{Clients, Restart};
 use crate::workload::{ConditionalWrites, OperationRecord, Users, key_name};
 use ringlab_sim::internal::world::cluster::{
     Cluster, Detail, InitialState, Node, Observed, WorldOptions,
@@ -76,7 +76,7 @@ struct Run<'a> {
     oracle: Oracle,
     users: Users,
     conditional: ConditionalWrites,
-    api: Server,
+    api: Clients,
     api_checker: ApiChecker,
     interruption: Option<interruption::Interruption>,
     checkers: Vec<Box<dyn Invariant>>,
@@ -224,7 +224,7 @@ impl<'a> Run<'a> {
             oracle,
             checkers: checker::invariants(trial.clocks()),
             conditional: ConditionalWrites::new(seed ^ 3),
-            api: Server::default(),
+            api: Clients::default(),
             api_checker: ApiChecker::default(),
             interruption: None,
             findings: if trial.has_widespread_damage {

@@ -7,6 +7,11 @@ pub mod world {
     pub use crate::world::*;
 }
 
+/// The stand-in for the server's process.
+pub mod server {
+    pub use crate::server::*;
+}
+
 /// The initial state of a cluster.
 pub mod spec {
     pub use crate::spec::*;

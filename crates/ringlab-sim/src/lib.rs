@@ -39,6 +39,7 @@
 )]
 
 mod world;
+mod server;
 mod spec;
 mod dataset;
 mod engine;

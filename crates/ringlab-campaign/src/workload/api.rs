@@ -1,12 +1,11 @@
 //! Calls of the key-value API, on keys of their own, and the records of what they returned.
 //!
-//! A [`Server`] carries them out by the rules of the core's `store::api`, as one process that holds
-//! all nodes does.
+//! The simulator's [server](ringlab_sim::internal::server) carries them out, as one process that holds all
+//! nodes does.
 
+mod clients;
 mod hooks;
-mod requests;
-mod server;
-mod watcher;
+mod rounds;
 
 use std::fmt;
 use std::time::Duration;
@@ -16,9 +15,9 @@ use ringlab_core::kv::Code;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
 
+pub(crate) use self::clients::Clients;
 pub(crate) use self::hooks::Hooks;
-pub(crate) use self::requests::{Restart, placement};
-pub(crate) use self::server::Server;
+pub(crate) use self::rounds::placement;
 
 /// A TTL so long that the value cannot expire during a simulated run.
 pub(crate) const LONG_TTL_SECONDS: u64 = 3_600;
@@ -74,6 +73,14 @@ pub(crate) struct Quorums {
     pub(crate) has_low_r: bool,
     /// Whether it may be acknowledged by fewer than the cluster's W.
     pub(crate) has_low_w: bool,
+}
+
+/// The circumstances of a start of the server's process.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Restart {
+    /// How far the clock is ahead while the process chooses its epoch.
+    pub(crate) clock_error: Duration,
+    pub(crate) has_lost_epoch: bool,
 }
 
 /// A call in the history. Times are since the Unix epoch, like deadlines.

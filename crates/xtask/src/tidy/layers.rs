@@ -41,7 +41,8 @@ const CRATES: &[(&str, &[&str])] = &[
     (
         "crates/ringlab-sim/src/",
         &[
-            "world", "spec", "dataset", "engine", "lab", "simulate", "scenario", "internal",
+            "world", "server", "spec", "dataset", "engine", "lab", "simulate", "scenario",
+            "internal",
         ],
     ),
     // The empty path stands for all other modules.

@@ -1,13 +1,17 @@
 //! Hooks through which tests inject bugs into the simulated server.
 
-use ringlab_core::internal::api::{ApiResult, Versions, Write, Written};
+use ringlab_core::internal::api::{ApiResult, Deployment, Versions, Write, Written};
 use ringlab_core::internal::protocol::Stage;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::store::{Request, RequestId};
+use ringlab_sim::internal::server::Host;
+use ringlab_sim::internal::world::cluster::{Cluster, Node};
 
-use ringlab_sim::internal::world::cluster::Node;
+use super::rounds::layout;
+use super::{Call, CallRecord, Response};
 
 /// By default, no hook changes anything.
 #[derive(Clone, Copy)]
@@ -55,5 +59,78 @@ impl Default for Hooks {
             hides_low_w: false,
             recovers_epoch: true,
         }
+    }
+}
+
+impl Hooks {
+    /// Under `hides_low_w`, acknowledges a put that asked for `w=1` and failed after one replica stored it.
+    pub(super) fn alter_result(
+        &self,
+        call: &CallRecord,
+        result: ApiResult<Response>,
+    ) -> ApiResult<Response> {
+        let is_low = matches!(call.call, Call::Put { .. }) && call.quorums.asked.w == Some(1);
+        let has_one_copy = matches!(&result, Err(error) if error.may_be_stored && error.message.starts_with("1 of"));
+        match self.hides_low_w && is_low && has_one_copy {
+            true => Ok(Response::Written),
+            false => result,
+        }
+    }
+}
+
+/// The cluster as the server sees it through the hooks.
+pub(super) struct HookedHost<'a> {
+    cluster: &'a Cluster,
+    hooks: &'a Hooks,
+    history: &'a [CallRecord],
+}
+
+impl<'a> HookedHost<'a> {
+    pub(super) const fn new(
+        cluster: &'a Cluster,
+        hooks: &'a Hooks,
+        history: &'a [CallRecord],
+    ) -> Self {
+        Self {
+            cluster,
+            hooks,
+            history,
+        }
+    }
+}
+
+impl Host for HookedHost<'_> {
+    fn cluster(&self) -> &Cluster {
+        self.cluster
+    }
+
+    fn layout(&self) -> Option<&Layout> {
+        layout(self.cluster)
+    }
+
+    fn is_fenced(&self, _: Deployment) -> bool {
+        self.hooks.has_fencing
+    }
+
+    fn alter_request(&self, call: u32, request: Request) -> Request {
+        // The number of a watch is beyond the history.
+        match self.history.get(call as usize).map(|record| record.call) {
+            Some(Call::Get) => (self.hooks.on_get)(request),
+            Some(Call::Confirm) => (self.hooks.on_confirm)(request),
+            None => (self.hooks.on_watch)(request),
+            Some(_) => request,
+        }
+    }
+
+    fn alter_read(&self, found: &mut Versions) {
+        (self.hooks.on_read)(found);
+    }
+
+    fn alter_update(&self, write: &mut Write) {
+        (self.hooks.on_update)(write);
+    }
+
+    fn alter_updated(&self, written: &mut ApiResult<Written>) {
+        (self.hooks.on_updated)(written);
     }
 }

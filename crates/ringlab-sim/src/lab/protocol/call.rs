@@ -238,6 +238,11 @@ impl OperationKind {
             Self::Put | Self::Delete | Self::Increment | Self::Touch
         )
     }
+
+    /// Returns whether the operation is a get, a put or a delete, which takes one request.
+    pub(crate) const fn is_single(self) -> bool {
+        matches!(self, Self::Get | Self::Put | Self::Delete)
+    }
 }
 
 impl Operation {

@@ -1,5 +1,4 @@
-//! Serves the calls of an application under test, in the place of the HTTP server and by the same
-//! rules, those of the core's `store::api`.
+//! Carries the calls of an application under test to the simulated [`Server`], and records them.
 //!
 //! A call travels to the server, its operations go to their coordinators, and the response travels
 //! back. A coordinator answers by its deadline unless it crashes, which fails its operations. So every
@@ -7,36 +6,31 @@
 
 mod encoding;
 mod history;
-mod listing;
 mod nodes;
 mod report;
-mod updates;
-mod watches;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
-use ringlab_core::internal::api::{
-    ApiResult, Deployment, Operation, REQUESTS_MAX, Reply, Update, UpdateQueues,
-};
+use ringlab_core::internal::api::{ApiResult, Deployment, REQUESTS_MAX, Reply};
 use ringlab_core::internal::batch::{ResponseSize, group_by_key};
 use ringlab_core::internal::protocol::{Command, Message};
 use ringlab_core::internal::sorted::{SortedMap, SortedSet};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::model::version::{ClusterId, Siblings};
-use ringlab_core::store::{Client, Event, Next, Outcome, Request, RequestId, Sequencer};
+use ringlab_core::store::model::version::ClusterId;
+use ringlab_core::store::{ApiError, Client, Event, Outcome, RequestId};
 use ringlab_core::time::Instant;
 
 use self::history::History;
 pub(crate) use self::history::Success;
-use self::watches::Poll;
 use super::metrics::Metrics;
 use super::tracer::Tracer;
 use crate::engine::Engine;
 use crate::lab::protocol::{Call, Disconnect, OperationKind, Response, TestFailure};
+use crate::server::{self, Server};
 use crate::world::cluster::Observed;
 use crate::world::cluster::packet::{Packet, Payload};
 
@@ -60,13 +54,9 @@ pub(crate) struct Application {
     successors: BTreeMap<u32, u32>,
     /// The operations that may be validated and queued.
     unblocked: VecDeque<u32>,
-    /// The current request of each operation that has one.
-    requests: BTreeMap<u32, Pending>,
-    sequencer: Sequencer<u32>,
-    updates: UpdateQueues<u32>,
-    polls: SortedMap<u32, Poll>,
-    /// The operations that wait for an answer, each with its coordinator.
-    running: SortedMap<u32, NodeId>,
+    server: Server,
+    /// The operations that wait for an answer, each with its coordinator and the ID of its round.
+    running: SortedMap<u32, (NodeId, RequestId)>,
     /// The nodes that have been sent a request since they last crashed.
     coordinators: SortedSet<NodeId>,
     /// Every key that a write was sent for, in token order.
@@ -87,29 +77,10 @@ struct OpenCall {
     rounds: u32,
 }
 
-/// A request to a coordinator.
-#[derive(Clone, Debug)]
-struct Pending {
-    id: RequestId,
-    client: Client,
-    purpose: Purpose,
-}
-
-#[derive(Clone, Debug)]
-enum Purpose {
-    /// The only request of a get, put or delete.
-    Single(Operation),
-    /// With the further operations that share the update.
-    Update(Update, Vec<u32>),
-    Watch,
-}
-
 #[derive(Clone, Copy, Debug)]
 enum Arrival {
     ToServer,
     ToClient,
-    /// The timer of a watch.
-    Wakeup,
 }
 
 impl Application {
@@ -191,12 +162,20 @@ impl Application {
 
     /// Returns when [`Self::deliver_next`] is due.
     pub(super) fn next_at(&self) -> Instant {
-        let next = self.in_transit.first_key_value();
-        next.map_or(Instant(u64::MAX), |(&(at, _), _)| at)
+        let arrival = self.in_transit.keys().next().copied();
+        let next = arrival.into_iter().chain(self.server.next_wakeup()).min();
+        next.map_or(Instant(u64::MAX), |(at, _)| at)
     }
 
     /// Delivers the next request to the server or response to its client, or wakes a watch.
     pub(super) fn deliver_next(&mut self, engine: &mut Engine, metrics: &mut Metrics) {
+        if let Some(wakeup @ (_, call)) = self.server.next_wakeup()
+            && (self.in_transit.keys().next()).is_none_or(|&arrival| wakeup < arrival)
+        {
+            let event = self.server.wake(call, engine);
+            self.handle_event(event, engine);
+            return self.start_operations(engine);
+        }
         match self.in_transit.pop_first() {
             Some(((_, call), Arrival::ToServer)) => {
                 let operations = &self.history.entry(call).call.operations;
@@ -217,10 +196,6 @@ impl Application {
                 }
                 self.open_calls.remove(&call);
                 self.ended.push(call);
-            }
-            Some(((_, call), Arrival::Wakeup)) => {
-                self.wake_watch(call, engine);
-                self.start_operations(engine);
             }
             None => {}
         }
@@ -263,7 +238,7 @@ impl Application {
                         has_finished = true;
                     }
                 }
-                Observed::Appended(_, _, record) => self.notice_append(record, engine.now()),
+                Observed::Appended(_, _, record) => self.server.handle_append(record, engine.now()),
                 _ => {}
             }
         }
@@ -291,9 +266,8 @@ impl Application {
     }
 
     fn fail_running(&mut self, is_gone: impl Fn(NodeId) -> bool, engine: &mut Engine) {
-        let failed = self.running.iter().filter(|&(_, &id)| is_gone(id));
-        for number in Vec::from_iter(failed.map(|(&number, _)| number)) {
-            let id = self.requests[&number].id;
+        let failed = self.running.iter().filter(|(_, round)| is_gone(round.0));
+        for (number, id) in Vec::from_iter(failed.map(|(&number, &(_, id))| (number, id))) {
             engine.cluster_mut().abandon_request(id);
             self.conclude(number, None, engine);
         }
@@ -305,40 +279,61 @@ impl Application {
 
     fn start_operations(&mut self, engine: &mut Engine) {
         loop {
+            self.handle_results(engine);
             if let Some(number) = self.unblocked.pop_front() {
                 if let Some(outcome) = self.admit(number, engine).transpose() {
                     self.finish(number, outcome, engine.now());
                 }
-            } else if self.running.len() < REQUESTS_MAX
-                && let Some(number) = self.sequencer.pop_ready()
-            {
-                self.advance(number, engine);
-            } else {
-                return;
+            } else if self.running.len() == REQUESTS_MAX || !self.send_round(engine) {
+                // A request that has found no coordinator has a result.
+                if !self.handle_results(engine) {
+                    return;
+                }
             }
         }
     }
 
-    /// Takes the next step of a request whose turn has come, or whose round has ended.
-    fn advance(&mut self, number: u32, engine: &mut Engine) {
-        let processes = self.history.entry(number).call.processes;
-        let pick = |client: &Client| nodes::pick_coordinator(client, processes, engine);
-        let pending = self.requests.get_mut(&number);
-        let Pending { id, client, .. } = pending.expect("the operation has a request");
-        let id = *id;
-        match client.next(&mut self.sequencer, number, pick) {
-            Next::Wait => self.number_further_round(number),
-            // The simulated server never restarts.
-            Next::SaveEpoch(_) => self.advance(number, engine),
-            Next::Send { to, request } => {
-                self.record_round(number, id, to);
-                engine.cluster_mut().send_direct(to, id, request);
-            }
-            Next::Done(record) => self.end_request(number, record, engine),
+    /// Passes an operation to the server, or returns its outcome if it needs no request.
+    fn admit(&mut self, number: u32, engine: &Engine) -> ApiResult<Option<Success>> {
+        let entry = self.history.entry(number);
+        let deployment = Deployment::new(ClusterId::default(), !entry.call.processes);
+        let sent = entry.operation();
+        if sent.op == OperationKind::List {
+            return nodes::list(encoding::decode_listing(sent)?, deployment, engine).map(Some);
         }
+        if sent.op == OperationKind::Watch && entry.call.operations.len() > 1 {
+            return Err(ApiError::bad_request("a watch must be alone in its call"));
+        }
+        let call = encoding::decode(sent, engine)?;
+        if let server::Call::Single(operation) = &call {
+            self.open_call(number).1.response.admit(operation)?;
+        }
+        self.server.call(number, call, deployment, engine)?;
+        Ok(None)
     }
 
-    fn record_round(&mut self, number: u32, id: RequestId, coordinator: NodeId) {
+    /// Sends the server's next round, and returns whether it had one.
+    fn send_round(&mut self, engine: &mut Engine) -> bool {
+        let pick = |number, client: &Client| {
+            nodes::pick_coordinator(client, self.history.entry(number).call.processes, engine)
+        };
+        let Some(round) = self.server.next_round(pick) else {
+            return false;
+        };
+        let (number, coordinator, request) = (round.call, round.coordinator, round.request);
+        let (is_first, is_write) = (round.is_first, round.client.is_write());
+        if is_write {
+            self.written.insert(round.client.key().clone());
+        }
+        let mut id = request_id(number, 0);
+        if !is_first || !self.history.entry(number).operation().op.is_single() {
+            let (_, call) = self.open_call(number);
+            call.rounds += 1;
+            id = request_id(number, call.rounds);
+        }
+        if !is_first && !is_write {
+            id.number |= FURTHER_READ;
+        }
         self.tracers.retain(|(traced, _)| *traced != number);
         if self.tracers.len() == TRACES_MAX {
             self.tracers.pop_front();
@@ -346,118 +341,68 @@ impl Application {
         self.tracers
             .push_back((number, Tracer::following(id.number)));
         self.coordinators.insert(coordinator);
-        self.running.insert(number, coordinator);
-    }
-
-    /// Queues an operation for the coordinator, or returns its outcome if it needs none.
-    fn admit(&mut self, number: u32, engine: &Engine) -> ApiResult<Option<Success>> {
-        let sent = self.history.entry(number).operation();
-        let deployment = self.deployment(number);
-        match sent.op {
-            OperationKind::List => return listing::page(sent, deployment, engine).map(Some),
-            OperationKind::Increment | OperationKind::Touch => self.admit_update(number, engine)?,
-            OperationKind::Watch => self.admit_watch(number, engine)?,
-            OperationKind::Get | OperationKind::Put | OperationKind::Delete => {
-                let operation = encoding::decode(sent, engine)?;
-                self.open_call(number).1.response.admit(&operation)?;
-                let request = deployment.request(&operation)?;
-                self.submit(number, request, Purpose::Single(operation), engine);
-            }
-        }
-        Ok(None)
-    }
-
-    /// Queues a request of operation `number`, behind the earlier writes of its key if it is a write.
-    fn submit(&mut self, number: u32, request: Request, purpose: Purpose, engine: &Engine) {
-        let id = match purpose {
-            Purpose::Single(_) => request_id(number, 0),
-            _ => self.next_request_id(number),
-        };
-        let default_r = engine.layout().placement().sizes.r;
-        let is_fenced = self.deployment(number).is_one_process();
-        let mut client = Client::new(request, default_r).with_fencing(is_fenced);
-        if client.is_write() {
-            self.written.insert(client.key().clone());
-        }
-        let first = client.next(&mut self.sequencer, number, |_| None);
-        debug_assert_eq!(first, Next::Wait);
-        self.requests.insert(
-            number,
-            Pending {
-                id,
-                client,
-                purpose,
-            },
-        );
-    }
-
-    fn next_request_id(&mut self, number: u32) -> RequestId {
-        let (_, call) = self.open_call(number);
-        call.rounds += 1;
-        request_id(number, call.rounds)
-    }
-
-    fn number_further_round(&mut self, number: u32) {
-        let id = self.next_request_id(number);
-        let pending = self.requests.get_mut(&number);
-        let pending = pending.expect("the operation has a request");
-        pending.id = id;
-        if !pending.client.is_write() {
-            pending.id.number |= FURTHER_READ;
-        }
+        self.running.insert(number, (coordinator, id));
+        engine.cluster_mut().send_direct(coordinator, id, request);
+        true
     }
 
     /// Handles a coordinator's answer, or `None` if there will be none. That may finish the operation.
     fn conclude(&mut self, number: u32, outcome: Option<Outcome>, engine: &mut Engine) {
-        if self.running.remove(&number).is_some()
-            && let Some(pending) = self.requests.get_mut(&number)
-        {
-            pending.client.handle_reply(&mut self.sequencer, outcome);
-            self.advance(number, engine);
+        if self.running.remove(&number).is_some() {
+            self.server.handle_reply(number, outcome);
+            self.handle_results(engine);
         }
     }
 
-    fn end_request(&mut self, number: u32, record: ApiResult<Siblings>, engine: &mut Engine) {
-        let pending = self.requests.remove(&number);
-        let pending = pending.expect("the operation has a request");
-        let written = match pending.client.request().command() {
-            Command::Get { .. } => None,
-            Command::Put { key, value, .. } => Some((key, Some(value.clone()))),
-            Command::Delete { key, .. } => Some((key, None)),
-        };
-        if let Some((key, value)) = written
-            && let Ok(record) = &record
-        {
-            self.history.record_stored(number, record, engine.now());
-            engine.record_direct_write(key, value, record.clone());
-        }
-        let outcome = match pending.purpose {
-            Purpose::Single(operation) => Some(self.reply(number, &operation, record, engine)),
-            Purpose::Update(update, others) => {
-                return self.continue_update(number, update, others, record, engine);
+    /// Returns whether any request had ended.
+    fn handle_results(&mut self, engine: &mut Engine) -> bool {
+        let mut has_any = false;
+        while let Some(events) = self.server.next_events(engine) {
+            has_any = true;
+            for event in events {
+                self.handle_event(event, engine);
             }
-            Purpose::Watch => self.continue_watch(number, record, engine),
-        };
-        if let Some(outcome) = outcome {
-            self.finish(number, outcome, engine.now());
+        }
+        has_any
+    }
+
+    fn handle_event(&mut self, event: server::Event, engine: &mut Engine) {
+        match event {
+            server::Event::Stored(number, write, record) => {
+                let value = match write.command() {
+                    Command::Put { value, .. } => Some(value.clone()),
+                    _ => None,
+                };
+                self.history.record_stored(number, &record, engine.now());
+                engine.record_direct_write(write.command().key(), value, record);
+            }
+            server::Event::Ended(number, response) => {
+                let outcome = response.and_then(|response| self.reply(number, response, engine));
+                self.finish(number, outcome, engine.now());
+            }
+            _ => {}
         }
     }
 
     fn reply(
         &mut self,
         number: u32,
-        operation: &Operation,
-        record: ApiResult<Siblings>,
+        response: server::Response,
         engine: &Engine,
     ) -> ApiResult<Success> {
-        let (deployment, record) = (self.deployment(number), record?);
-        let reply: Reply = match operation {
-            Operation::Read(key, _) => deployment.versions(key, &record)?.into(),
-            Operation::Write(write) => deployment.written(write, &record).into(),
+        let (reply, record): (Reply, _) = match response {
+            server::Response::Read(versions, record) => (versions.into(), record),
+            server::Response::Written(written, record) => (written.into(), record),
+            server::Response::Updated { reply, record, .. } => (reply, record),
+            server::Response::Unchanged => return Ok(Success::Unchanged),
         };
-        let (_, call) = self.open_call(number);
-        call.response
-            .add(operation.key(), &reply.objects, |_| Ok(()))?;
+        let entry = self.history.entry(number);
+        let sent = entry.operation();
+        if let Some(call) = self.open_calls.get_mut(&(number - entry.index))
+            && sent.op.is_single()
+        {
+            call.response.add(&sent.key, &reply.objects, |_| Ok(()))?;
+        }
         Ok(Success::new(record, reply, engine))
     }
 
@@ -478,11 +423,6 @@ impl Application {
         let call = number - self.history.entry(number).index;
         let open = self.open_calls.get_mut(&call);
         (call, open.expect("a call ends after its operations"))
-    }
-
-    fn deployment(&self, number: u32) -> Deployment {
-        let has_sequencer = !self.history.entry(number).call.processes;
-        Deployment::new(ClusterId::default(), has_sequencer)
     }
 }
 

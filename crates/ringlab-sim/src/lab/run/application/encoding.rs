@@ -4,16 +4,57 @@
 //! the simulated wall clock starts.
 
 use ringlab_core::internal::api;
-use ringlab_core::internal::api::{ApiResult, Arguments, Entry, Object, Quorum};
+use ringlab_core::internal::api::{
+    ApiResult, Arguments, Bounds, Change, Entry, Increment, Listing, ListingArguments, Object,
+    Quorum, Touch, Watch,
+};
 use ringlab_core::internal::protocol::RequestKind;
 use ringlab_core::store::ApiError;
 
 use super::history::Success;
 use crate::engine::Engine;
 use crate::lab::protocol::{Operation, OperationError, OperationKind, OperationResult, Sibling};
+use crate::server::Call;
 
-/// Decodes and validates a get, put or delete.
-pub(super) fn decode(operation: &Operation, engine: &Engine) -> ApiResult<api::Operation> {
+/// Decodes and validates any operation but a listing.
+pub(super) fn decode(operation: &Operation, engine: &Engine) -> ApiResult<Call> {
+    let (key, quorum) = (operation.key.clone(), Quorum::new(operation.r, operation.w));
+    Ok(match operation.op {
+        OperationKind::Increment => {
+            Call::Update(Increment::new(key, operation.by, operation.ttl, quorum?)?.into())
+        }
+        OperationKind::Touch => {
+            let touch = Touch::new(key, operation.ttl.unwrap_or(0), quorum?)?;
+            Call::Update(Change::Touch(touch))
+        }
+        OperationKind::Watch => {
+            let watch = Watch::new(key, operation.after.as_deref())?;
+            match operation.wait_ms {
+                Some(0) => Call::Confirm(watch),
+                wait_ms => Call::Poll(watch, Watch::wait(wait_ms)?),
+            }
+        }
+        _ => Call::Single(decode_single(operation, engine)?),
+    })
+}
+
+pub(super) fn decode_listing(operation: &Operation) -> ApiResult<Listing> {
+    Listing::new(ListingArguments {
+        prefix: operation.key.clone(),
+        bounds: Bounds {
+            start: operation.start.clone(),
+            end: operation.end.clone(),
+            reverse: operation.reverse,
+        },
+        ordered: false,
+        values: operation.values,
+        cursor: operation.cursor.clone(),
+        limit: operation.limit,
+        quorum: Quorum::new(operation.r, None)?,
+    })
+}
+
+fn decode_single(operation: &Operation, engine: &Engine) -> ApiResult<api::Operation> {
     let kind = match operation.op {
         OperationKind::Put => RequestKind::Put,
         OperationKind::Delete => RequestKind::Delete,
