@@ -48,6 +48,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab_core::keyspace::Keyspace;
+use serde::{Deserialize, Serialize};
 
 use self::goal::Goal;
 use self::loads::{Origin, Shelved};
@@ -87,7 +88,7 @@ pub struct Lab {
 }
 
 /// A rebuild would complete the change in progress without a transfer, so it waits outside the log.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 struct Deferred {
     virtual_nodes: u32,
     /// The number of actions before it.

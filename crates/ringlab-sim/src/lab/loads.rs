@@ -47,7 +47,7 @@ pub(super) struct Shelved {
 }
 
 impl Shelved {
-    fn keyspace(&self) -> &Arc<Keyspace> {
+    pub(super) fn keyspace(&self) -> &Arc<Keyspace> {
         self.timeline.run.engine.keyspace()
     }
 
@@ -68,7 +68,7 @@ fn is_own(keys: &KeySource) -> bool {
 
 impl Lab {
     /// Starts a new timeline that takes the run's actions again on other keys, which can take several polls.
-    /// Undo returns to the previous timeline.
+    /// The other branches stay, with the times of their actions. Undo returns to the previous timeline.
     ///
     /// An action waits for the changes that had ended before it, and long pauses are shortened. If an
     /// action is refused, [`Frame::notices`](super::protocol::Frame::notices) says so. If only loads have
@@ -96,7 +96,11 @@ impl Lab {
         let replay = known.is_none().then_some(replay);
         link.spec.writes.clear();
         (link.actions, link.at) = (Vec::new(), Instant::ZERO);
-        let Some(timeline) = known.or_else(|| self.new_timeline(link, keyspace)) else {
+        let Some(timeline) = known.or_else(|| {
+            let mut timeline = self.new_timeline(link, keyspace)?;
+            timeline.inherit_branches(&self.timeline, origin.actions);
+            Some(timeline)
+        }) else {
             return;
         };
         self.undone.clear();
@@ -128,23 +132,24 @@ impl Lab {
         });
     }
 
-    /// Starts again with the current nodes, settings, written keys and workload.
+    /// Starts again with the current nodes, settings, written keys and workload. Undo takes that back.
     pub(super) fn clear_history(&mut self) {
         let link = Link {
             workload: self.timeline.run.workload(),
             ..Link::new(self.engine().full_spec())
         };
         if let Some(timeline) = self.new_timeline(link, self.engine().keyspace().clone()) {
-            self.exchange(Shelved {
+            let previous = self.exchange(Shelved {
                 timeline,
-                origin: Origin::default(),
+                origin: Origin {
+                    label: "Clear history",
+                    ..Origin::default()
+                },
                 deferred: None,
                 was_seeking: false,
             });
-        }
-        self.undone.clear();
-        while !self.earlier.is_empty() {
-            self.drop_earlier(0);
+            self.undone.clear();
+            self.shelve(previous);
         }
     }
 

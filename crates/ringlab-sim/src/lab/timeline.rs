@@ -36,6 +36,8 @@ pub(super) struct Timeline {
     /// The other branches, least recently visited first.
     others: Vec<Branch>,
     last_id: BranchId,
+    /// The branch that made room for the current one, and the number of actions taken by then.
+    dropped: Option<(BranchInfo, usize)>,
     /// The cluster and workload at time zero, without actions.
     start: Link,
     /// The state before any action, from which every position can be reached.
@@ -57,6 +59,7 @@ impl Timeline {
             last_id: branch.info.id,
             branch,
             others: Vec::new(),
+            dropped: None,
             start: Link {
                 view: String::new(),
                 paused: false,
@@ -301,9 +304,16 @@ impl Timeline {
     fn enter(&mut self, branch: Branch) {
         self.others
             .push(std::mem::replace(&mut self.branch, branch));
-        if self.others.len() == BRANCHES_MAX {
-            self.others.remove(0);
-        }
+        self.dropped =
+            (self.others.len() == BRANCHES_MAX).then(|| (self.others.remove(0).info, self.applied));
+    }
+
+    /// Says that a branch was dropped, until the action after the one that started the current branch.
+    pub(super) fn notice(&self) -> Option<String> {
+        let (BranchInfo { id, label, .. }, applied) = self.dropped.as_ref()?;
+        (self.applied <= applied + 1).then(|| {
+            format!("A run keeps {BRANCHES_MAX} branches, so branch {id} ({label}) was dropped.")
+        })
     }
 
     fn next_action(&self) -> Option<&Rc<TimedAction>> {

@@ -1,6 +1,7 @@
 //! Takes actions back by removing them from the log, and takes them again.
 
 use std::rc::Rc;
+use std::sync::Arc;
 
 use super::Lab;
 use super::goal::Goal;
@@ -79,7 +80,7 @@ impl Lab {
         self.queue.push_front(Control::Act(action));
     }
 
-    /// Returns whether the last thing that the user did was to load keys or to start over.
+    /// Returns whether the last thing that the user did was to load keys, to start over or to clear the history.
     fn is_after_load(&self) -> bool {
         !self.earlier.is_empty() && self.is_at_origin()
     }
@@ -122,12 +123,15 @@ impl Lab {
                 .rfind(|(_, (action, backlog))| backlog.can_be_blocked_by(action))
                 .map(|(index, (action, _))| (index as u32, label(action)));
         }
-        if let Some(Undone::Run(later)) = self.undone.last() {
+        if let Some(Undone::Run(later)) = self.undone.last()
+            && !Arc::ptr_eq(later.keyspace(), self.engine().keyspace())
+        {
             frame.unloaded = later.own_keys().cloned();
         }
         if self.is_at_origin() {
             frame.notices.clone_from(&self.origin.notices);
         }
+        frame.notices.extend(self.timeline.notice());
     }
 
     fn deferred_if_last(&self) -> Option<Action> {

@@ -99,6 +99,36 @@ fn a_load_replays_nothing_after_the_history_is_cleared() {
 }
 
 #[test]
+fn a_load_keeps_the_other_branches_and_the_later_actions() {
+    let mut lab = lab(0);
+    lab.wait(2);
+    lab.then(Fault::Crash(NodeId(3)), 2);
+    lab.then(Control::Seek(at(1)), 0);
+    lab.then(Fault::Crash(NodeId(4)), 2);
+    lab.then(Fault::Crash(NodeId(5)), 2);
+    lab.then(Control::Seek(at(2)), 0);
+    let down = |frame: Frame| {
+        assert_eq!(frame.health.keys, 12);
+        Vec::from_iter(frame.health.down.iter().map(|(node, _)| node.0))
+    };
+    assert_eq!(down(lab.load_words()), [4]);
+    for (branch, nodes) in [(1, &[3][..]), (2, &[4, 5]), (3, &[4])] {
+        assert_eq!(down(lab.then(Control::Switch(branch), 0)), nodes);
+    }
+}
+
+#[test]
+fn clearing_the_history_can_be_undone() {
+    let mut lab = lab(10);
+    lab.load_own("mine", 50);
+    let before = lab.then(add_node(), 2);
+    lab.then(Control::ClearHistory, 1);
+    let after = lab.then(UNDO, 0);
+    assert_eq!(after.snapshot.history, before.snapshot.history);
+    assert_eq!(after.unloaded, None);
+}
+
+#[test]
 fn an_action_waits_for_what_had_ended_before_it() {
     let mut lab = lab(0);
     lab.load_words();

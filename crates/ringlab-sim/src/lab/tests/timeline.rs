@@ -73,6 +73,45 @@ fn a_link_and_a_saved_timeline_restore_every_branch() {
 }
 
 #[test]
+fn a_saved_timeline_keeps_what_was_undone_and_what_waits() {
+    let restore = |lab: &Lab| {
+        let mut restored = open(lab.link());
+        restored.restore_timeline(lab.saved_timeline().unwrap());
+        restored
+    };
+    let mut lab = lab(0);
+    lab.then(Fault::Crash(NodeId(3)), 1);
+    lab.then(add_node(), 1);
+    let queued = lab.then(Command::VirtualNodes(2), 1).queued;
+    assert!(!queued.is_empty());
+    assert_eq!(restore(&lab).wait(0).queued, queued);
+
+    for _ in 0..3 {
+        lab.then(Control::Undo { keep: 0 }, 0);
+    }
+    let mut restored = restore(&lab);
+    for _ in 0..3 {
+        let [before, after] = [&mut lab, &mut restored].map(|lab| {
+            let frame = lab.then(Control::Redo, 1);
+            (frame.snapshot.history, frame.undoable, frame.redoable)
+        });
+        assert_eq!(before, after);
+    }
+}
+
+#[test]
+fn a_branch_that_makes_room_is_named_until_the_next_action() {
+    let mut lab = lab(0);
+    lab.wait(20);
+    for second in (1..=8).rev() {
+        lab.then(Control::Seek(at(second)), 0);
+        let notices = lab.then(Fault::Crash(NodeId(3)), 1).notices;
+        assert_eq!(notices.concat().contains("1 (Original)"), second == 1);
+    }
+    assert!(lab.then(Fault::Heal, 1).notices.is_empty());
+}
+
+#[test]
 fn playing_from_the_past_repeats_the_actions_and_keeps_the_charts() {
     let mut lab = lab(10);
     lab.wait(2);
