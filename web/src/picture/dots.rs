@@ -70,6 +70,8 @@ pub(crate) struct Dots {
     pub replicas: Vec<Replica>,
     /// The number of keys that they stand for, or `None` if there is no sample.
     pub total_keys: Option<u64>,
+    /// Whether that number is an estimate.
+    pub is_estimate: bool,
     /// The tokens of sampled keys that have no copy left.
     pub lost: Vec<Token>,
     /// The lost keys themselves, if they are few.

@@ -206,9 +206,10 @@ fn total(scene: &Scene, layout: &Layout) -> Option<Html> {
             </g>
         });
     }
+    let about = if scene.dots.is_estimate { "≈" } else { "" };
     Some(html! {
         <g data-layer="centre">
-            { label("o-total c-middle c-halo", (x, y - rise - 7.0), &count(keys)) }
+            { label("o-total c-middle c-halo", (x, y - rise - 7.0), &format!("{about}{}", count(keys))) }
             { label("c-middle c-halo", (x, y - rise + 8.0), &format!("{noun}{suffix}")) }
         </g>
     })

@@ -178,10 +178,11 @@ pub(crate) fn summary(scene: &Scene) -> String {
                 scene.load_of(node)
             )
         });
+    let about = if scene.dots.is_estimate { "about " } else { "" };
     let keys = scene
         .dots
         .total_keys
-        .map(|keys| format!("{} on ", plural(keys, "key", "keys")));
+        .map(|keys| format!("{about}{} on ", plural(keys, "key", "keys")));
     format!(
         "{} of {}{}, {} down and {} partitioned.{}",
         if scene.has_ring() {

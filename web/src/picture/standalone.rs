@@ -52,6 +52,8 @@ pub(crate) struct ClusterDrawing {
     pub has_counts: bool,
     /// `None` until the keys could be sampled.
     pub sample: Option<KeySample>,
+    /// Whether the sample's total is an estimate.
+    pub is_estimate: bool,
     /// The state of each sampled key.
     pub states: Vec<KeyState>,
 }
@@ -71,7 +73,11 @@ pub(crate) fn ClusterFigure(props: &ClusterProps) -> Html {
         }),
         nodes: Rc::new(drawing.nodes.clone()),
         dots: Rc::new(match &drawing.sample {
-            Some(sample) => Dots::new(sample, &drawing.states, Change::Hidden),
+            Some(sample) => {
+                let mut dots = Dots::new(sample, &drawing.states, Change::Hidden);
+                dots.is_estimate = drawing.is_estimate;
+                dots
+            }
             None => Dots::default(),
         }),
         has_tokens: drawing.has_tokens,

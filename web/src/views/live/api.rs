@@ -139,6 +139,15 @@ impl Error {
         self.0.code()
     }
 
+    /// Returns the error of a request that only asked what a change would do.
+    pub(super) fn of_preview(self) -> Self {
+        if !self.0.may_be_stored() {
+            return self;
+        }
+        let message = format!("{}. Nothing has changed", self.0);
+        Self(kv::Error::new(self.code(), message).with_may_be_stored(false))
+    }
+
     pub(super) fn needs_token(&self) -> bool {
         matches!(self.code(), Code::Unauthorized | Code::Forbidden)
     }

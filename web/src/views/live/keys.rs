@@ -7,17 +7,18 @@ use ringlab_client::internal::{Shape, page};
 use ringlab_client::kv::{Bytes, ListOptions};
 use ringlab_core::ring::Ring;
 use ringlab_core::ring::hash::token;
+use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
 use super::api::{Api, Error};
 use super::editor::Editor;
 use super::entry::Entry;
-use super::form::{Input, submit, use_task, value_of};
+use super::form::{Input, Revealed, submit, use_task, value_of};
 use super::model::Cluster;
 use super::simulate::fetch_settings;
 use crate::format::key_names::distinct;
 use crate::format::text::plural;
-use crate::ui::widgets::Card;
+use crate::ui::widgets::{Card, Notice, Tone};
 
 /// The most keys that a search shows.
 const RESULTS_MAX: usize = 30;
@@ -48,9 +49,17 @@ struct Opened {
 #[component]
 pub(super) fn Keys(Props { api, cluster }: &Props) -> Html {
     let (field, search, opened) = (use_node_ref(), use_task(api), use_task(api));
+    // A key's label and the text typed for it: in the editor, and from before another key was opened.
+    let (edited, set_aside) = (use_mut_ref(|| None), use_state(|| None::<(String, String)>));
     let on_open = {
         let (api, cluster, opened) = (api.clone(), cluster.clone(), opened.clone());
-        Callback::from(move |(key, news)| opened.run(open(api.clone(), cluster.clone(), key, news)))
+        let (edited, set_aside) = (edited.clone(), set_aside.setter());
+        Callback::from(move |(key, news): (_, &'static str)| {
+            if let Some(edit) = edited.take().filter(|_| news.is_empty()) {
+                set_aside.set(Some(edit));
+            }
+            opened.run(open(api.clone(), cluster.clone(), key, news));
+        })
     };
     let typed = {
         let field = field.clone();
@@ -79,12 +88,22 @@ pub(super) fn Keys(Props { api, cluster }: &Props) -> Html {
             search.reset();
             on_open.emit((key.clone(), news));
         };
+        let (edited, name) = (edited.clone(), label(&entry.key));
+        let oninput = move |event: InputEvent| {
+            if let Some(area) = event.target_dyn_into::<HtmlTextAreaElement>() {
+                edited.replace(Some((name.clone(), area.value())));
+            }
+        };
         html! {
-            <Editor api={api.clone()} entry={entry.clone()} label={label(&entry.key)} replicas={replicas.clone()} news={*news} {on_written} />
+            <Revealed>
+                <div {oninput}>
+                    <Editor api={api.clone()} entry={entry.clone()} label={label(&entry.key)} replicas={replicas.clone()} news={*news} {on_written} />
+                </div>
+            </Revealed>
         }
     });
     let found =
-        search.view(|found| html! { if let Some(found) = found { { results(found, &on_open) } } });
+        search.view(|found| html! { if let Some(found) = found { <Revealed>{ results(found, &on_open) }</Revealed> } });
     // Enter submits a form that has one field and no submit button.
     html! {
         <Card title="Keys">
@@ -94,6 +113,12 @@ pub(super) fn Keys(Props { api, cluster }: &Props) -> Html {
                 <button class="button" type="button" onclick={on_search}>{ "Search" }</button>
             </form>
             <div class="stack" aria-live="polite">{ found }</div>
+            if let Some((key, text)) = (*set_aside).clone() {
+                <Notice tone={Tone::Warn} on_close={Callback::from(move |()| set_aside.set(None))}>
+                    { format!("You had not saved this text for {key}:") }
+                    <pre class="live-value" translate="no">{ text }</pre>
+                </Notice>
+            }
             <div class="stack">{ editor }</div>
         </Card>
     }

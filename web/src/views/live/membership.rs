@@ -68,8 +68,8 @@ impl Edit {
     }
 
     pub(super) async fn preview(self, api: Api) -> Result<(Self, Plan), Error> {
-        let preview = self.send(&api, "dry_run=true").await?;
-        Ok((self, preview))
+        let preview = self.send(&api, "dry_run=true").await;
+        Ok((self, preview.map_err(Error::of_preview)?))
     }
 
     async fn send(&self, api: &Api, query: &str) -> Result<Plan, Error> {
@@ -88,15 +88,45 @@ pub(super) struct Props {
     pub on_close: Callback<()>,
 }
 
+fn show(dialog: &NodeRef) {
+    if let Some(dialog) = dialog.cast::<HtmlDialogElement>() {
+        // This fails only if the dialog is already open.
+        let _ = dialog.show_modal();
+    }
+}
+
+/// Says what a change copies, when keys have `before` copies and are to have `after`.
+fn transfer(plan: &Plan, [before, after]: [u32; 2], is_takeover: bool) -> String {
+    let copies = |count| plural(count, "copy", "copies");
+    let survivors = u64::from(before.saturating_sub(1)).max(1);
+    match plan.lost.len() {
+        // Fewer copies mean fewer nodes than N, each of which has every key already.
+        _ if after < before && plan.added.is_empty() => "It makes no new copies: the remaining nodes only exchange any writes that one has missed.".to_owned(),
+        0 => format!("It transfers about {} of keys.", copies(plan.keys_estimated)),
+        _ if before == 1 => "The node is down and has the only copy of its keys, so they are lost.".to_owned(),
+        // The plan counts a key once for each replica that sends it, and all the remaining ones do.
+        1 if !is_takeover => format!(
+            "The node is down, so about {} of its keys will be made from their other replicas.",
+            copies(plan.keys_estimated / survivors)
+        ),
+        _ => format!(
+            "Each remaining replica of a down node's keys sends them, about {} in all.",
+            copies(plan.keys_estimated)
+        ),
+    }
+}
+
 #[component]
 pub(super) fn Confirm(props: &Props) -> Html {
     let (dialog, task, is_accepted) = (use_node_ref(), use_task(&props.api), use_state(|| false));
-    use_effect_with(dialog.clone(), |dialog| {
-        // This fails only if the dialog is already open.
-        dialog
-            .cast::<HtmlDialogElement>()
-            .map(|dialog| dialog.show_modal());
-    });
+    use_effect_with(dialog.clone(), show);
+    // A page cannot keep Escape from closing a dialog, but the server's answer has to appear in it.
+    let onclose = if task.is_running() {
+        let dialog = dialog.clone();
+        Callback::from(move |_| show(&dialog))
+    } else {
+        props.on_close.reform(drop)
+    };
     let confirm = {
         let (props, task) = (props.clone(), task.clone());
         move |_| {
@@ -123,20 +153,12 @@ pub(super) fn Confirm(props: &Props) -> Html {
             .blockers(preview)
             .map(|node| node.name.clone()),
     );
-    // Fewer copies mean fewer nodes than N, each of which has every key already.
-    let transfer = if after < before && preview.added.is_empty() {
-        ". It makes no new copies: the remaining nodes only exchange any writes that one has missed.".to_owned()
-    } else {
-        format!(
-            ", and transfers about {} of keys.",
-            plural(preview.keys_estimated, "copy", "copies")
-        )
-    };
+    let transfer = transfer(preview, [before, after], props.cluster.change.is_some());
     let is_blocked = after < before && !*is_accepted;
     html! {
-        <dialog ref={dialog} class="card live-dialog" aria-label={edit.title.clone()} onclose={on_close.reform(drop)}>
+        <dialog ref={dialog} class="card live-dialog" aria-label={edit.title.clone()} {onclose}>
             <h3>{ format!("{}?", edit.title) }</h3>
-            <p>{ format!("This changes the real cluster{transfer}") }</p>
+            <p>{ format!("This changes the real cluster. {transfer}") }</p>
             if blockers.is_empty() {
                 <p>{ format!("Afterwards, each key has {}.", copies(after)) }</p>
             } else {
@@ -148,9 +170,6 @@ pub(super) fn Confirm(props: &Props) -> Html {
                     { format!("Keep {} of each key instead of {before}", copies(after)) }
                 </label>
             }
-            if !preview.lost.is_empty() && after >= before {
-                <p>{ "The node is down, so its keys will be copied from their other replicas." }</p>
-            }
             if preview.share_at_risk > 0.0 {
                 <p>{ format!("Writes may be lost in {} of the ring.", percent(preview.share_at_risk)) }</p>
             }
@@ -160,5 +179,22 @@ pub(super) fn Confirm(props: &Props) -> Html {
                 <ConfirmButton label={edit.title.clone()} onclick={confirm} disabled={is_blocked} />
             </div>
         </dialog>
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn replacing_a_node_announces_the_copies_that_it_makes() {
+        let plan = Plan {
+            added: vec![5],
+            lost: vec![2],
+            keys_estimated: 600,
+            ..Plan::default()
+        };
+        assert!(transfer(&plan, [3, 3], false).contains("about 300 copies"));
+        assert!(transfer(&plan, [1, 1], false).contains("only copy"));
     }
 }

@@ -107,6 +107,7 @@ fn draw(cluster: &Cluster, ring: Option<&Ring>, keys: Option<&Keys>) -> ClusterD
             .iter()
             .all(|node| node.state != "down" || node.keys > 0),
         has_tokens: ring.is_some(),
+        is_estimate: keys.is_some_and(|keys| !keys.is_complete()),
         ranges,
         sample: keys.map(|_| sample),
     }
