@@ -217,7 +217,7 @@ fn draw_tags(props: &Props, x: &Scale, y: &Scale) -> Html {
     let tags = ends.into_iter().zip(rows).map(|((series, tag, end), row)| {
         html! {
             <g style={series.colour.style()}>
-                { polyline("c-line", [end, (end.0 + 6.0, row)]) }
+                { polyline("c-leader", [(end.0 + 2.0, end.1), (end.0 + 7.0, row)]) }
                 { label("c-strong", (end.0 + 8.0, row - 0.5), tag) }
             </g>
         }
