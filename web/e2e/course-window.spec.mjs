@@ -6,7 +6,7 @@ import { seededSample } from './support/sample.mjs';
 
 const CI = { tag: ['@long', '@ci'] };
 const PHONE = { width: 390, height: 664 };
-const WINDOWS = [PHONE, { width: 1366, height: 650 }, { width: 1920, height: 1080 }];
+const WINDOWS = [{ width: 360, height: 640 }, PHONE, { width: 1366, height: 650 }, { width: 1920, height: 1080 }];
 const CHALLENGES = ['next-node', 'balance', 'stale-read', 'lost-write', 'siblings', 'hint', 'zone', 'replace-all'];
 /** CI runs this many of the steps, each in one window. */
 const SAMPLE_SIZE = 4;
@@ -36,6 +36,7 @@ for (const one of cases) {
     await page.setViewportSize(viewport);
     await cluster.open(`#learn/${place}`);
     await expectFit(page, 'before the action');
+    await expect(course.result.filter({ hasText: '→' })).toHaveCount(0);
     const before = await buttonPlaces(page);
     await course.doStep(async () => {
       // A request is played once it has its answer.
@@ -68,8 +69,10 @@ for (const viewport of WINDOWS) {
     for (const challenge of CHALLENGES) {
       await cluster.open(`#challenge/${challenge}`);
       await expect(course.challenge).toContainText('Not solved yet');
+      for (const controls of await page.locator('#app :is(.membership > .button, .slider, .key-form .button)').all())
+        await expect(controls).toBeInViewport({ ratio: 1 });
       await course.challenge.getByText('Hint', { exact: true }).click();
-      await (viewport === PHONE ? expectLegible : expectFit)(page, challenge);
+      await (viewport.width <= PHONE.width ? expectLegible : expectFit)(page, challenge);
     }
   });
 }
