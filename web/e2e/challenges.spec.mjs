@@ -25,6 +25,14 @@ async function loseWrite(course) {
   await expect(course.challenge).toContainText('Solved · 3 of 3 actions');
 }
 
+test('a reload before the verdict keeps the solution', { tag: ['@long', '@ci'] }, async ({ cluster, course, page }) => {
+  await cluster.open('#challenge/lost-write');
+  await loseWrite(course);
+  await page.addInitScript(() => localStorage.removeItem('ringlab-solutions'));
+  await cluster.reload();
+  await expect(course.challenge).toContainText('Copy my solutions (1)');
+});
+
 test(
   'a student loses a write in their own variant, and a teacher marks the link',
   { tag: ['@long', '@ci'] },

@@ -160,7 +160,7 @@ test('progress survives closing the tab', { tag: ['@long', '@ci'] }, async ({ cl
   await cluster.open('#learn/quorums');
   await course.doStep();
   await course.next();
-  await cluster.page.evaluate(() => sessionStorage.clear());
+  await cluster.forget();
   await cluster.open('');
   await expect(course.heading).toHaveText('Chapter 3 of 8, step 2 of 4');
 });

@@ -3,6 +3,7 @@
 import { ADDRESS } from './support/address.mjs';
 import { Cluster } from './support/cluster.mjs';
 import { Course, expect, test } from './support/course.mjs';
+import { Plan } from './support/plan.mjs';
 
 const NAME = 'ศรีสุดา วงศ์สวัสดิ์ชัยมงคล';
 const THREE = ['node1', 'node2', 'node3'];
@@ -145,3 +146,13 @@ test(
     await expect(run.locator('#app .verdict')).toContainText('Solved · 5 of 6');
   },
 );
+
+test('a dropped sheet joins the links to mark, which a reload keeps', { tag: '@long' }, async ({ cluster, page }) => {
+  const links = cluster.role('textbox', 'Links to mark');
+  await cluster.open('#learn');
+  await links.fill('Ada\tabsent');
+  await new Plan(page).drop(links, 'Ben\tabsent');
+  await expect(links).toHaveValue('Ada\tabsent\nBen\tabsent');
+  await cluster.reload();
+  await expect(links).toHaveValue('Ada\tabsent\nBen\tabsent');
+});

@@ -45,7 +45,7 @@ const SCENES = {
   modulo: [run('cluster?simple&compare', [ADD]), '.thumbnail-area svg'],
   crowd: [run('cluster?simple', [ADD], { nodes: 40 }), '.ribbons-many'],
   held: [run('cluster?simple', [{ Hold: writing('Ada') }], { seconds: 1.015 }), '.envelope'],
-  details: [run('cluster', [ADD, put('Ada')]), '.request-diagram svg', 'Request', 'Skip'],
+  details: [run('cluster', [ADD, put('Ada')]), '.request-diagram svg', 'Request'],
   load: [run('cluster?simple&step=virtual-nodes/2'), '.mechanism'],
   gossip: [run('cluster?simple&step=repair', [fault({ Crash: 3 })], { seconds: 15 }), '.mechanism svg'],
   merkle: [

@@ -45,6 +45,8 @@ export interface Loader {
   views: MessageChannel;
   /** Downloads and starts those views. Rejects with a `Failure`. */
   startViews(): Promise<void>;
+  /** What a reload restores, as named parts. `save` stores them all, and returns whether all had room. */
+  session: { get(name: string): string | undefined; set(name: string, text?: string): void; save(): boolean };
   /** Swaps the prerendered screen for the app, and repeats on the app what the user did to it. */
   handOver(): void;
 }

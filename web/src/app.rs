@@ -5,11 +5,11 @@
 mod browser_history;
 mod file_drop;
 mod header;
-mod kept;
 mod keyboard;
 mod link;
 mod missing_keys;
 mod navigation;
+mod saving;
 mod shortcuts;
 mod starting;
 pub mod stopped;
@@ -20,6 +20,7 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
+use self::browser_history::Entry;
 use self::file_drop::FileDrop;
 use self::header::Header;
 use self::keyboard::use_shortcuts;
@@ -44,9 +45,13 @@ use crate::route::{Route, View};
 use crate::state::ViewState;
 use crate::ui::dom::focus;
 use crate::ui::prose::NodeNames;
+use crate::ui::session;
 use crate::ui::tags::Tags;
 use crate::views::cluster::{ClusterView, FrameProps, PANEL_ID, PanelProps, Part, Screen};
 use crate::views::download_notice::DownloadNotice;
+
+/// The part of the session with the view state that no link describes.
+const UNLINKED: &str = "unlinked-view";
 
 /// Starts the worker and renders the dashboard, or the reason that the worker stopped.
 #[component]
@@ -82,12 +87,10 @@ impl PartialEq for Props {
 /// Installs the page-wide hooks and provides the contexts.
 #[component]
 fn Dashboard(Props { engine, state }: &Props) -> Html {
-    let view = use_reducer(|| ViewState {
-        route: initial_route(),
-        // A link says so itself once it is decoded, and most have details.
-        has_details: Address::parse(&browser_history::fragment()).is_none()
-            && (prefers_details() || is_link()),
-        ..ViewState::default()
+    let view = use_reducer(initial_view);
+    let unlinked = (view.typed.clone(), view.picks_keys, view.explained.clone());
+    use_effect_with(unlinked, |(typed, picks_keys, explained)| {
+        session::set_value(UNLINKED, &(typed, picks_keys, explained.as_deref()));
     });
     use_preferences(&view);
     use_focus_recovery();
@@ -183,7 +186,7 @@ fn Page(props: &FrameProps) -> Html {
                 <a class="skip" href={format!("#{PANEL_ID}")} onclick={skip}>{ "Skip to the controls" }</a>
             }
             if !is_embedded { <Header ..props.throttled() /> }
-            <main class={is_lesson.then_some("course")} data-run={state.generation.to_string()} data-ready={state.nodes.get().is_some().to_string()} data-busy={(state.is_busy() || is_opening).to_string()}>
+            <main class={is_lesson.then_some("course")} data-run={state.generation.to_string()} data-ready={state.nodes.get().is_some().to_string()} data-busy={(state.is_busy() || is_opening || view.is_restoring(state)).to_string()}>
                 <AddressBar ..link::Props::new(props.throttled()) />
                 <MissingKeysNotice />
                 if let Some(error) = state.download_error().filter(|_| uses_keys) {
@@ -196,6 +199,26 @@ fn Page(props: &FrameProps) -> Html {
                 <ViewsHost />
             </main>
         </>
+    }
+}
+
+/// Returns the view until the worker has opened the run, and gives a new history entry its state.
+fn initial_view() -> ViewState {
+    let is_resumed = Entry::current().is_some();
+    let entry = Entry::current().unwrap_or_else(|| Entry::start(initial_route()));
+    entry.replace();
+    let (typed, picks_keys, explained) = session::get_value(UNLINKED).unwrap_or_default();
+    ViewState {
+        run: entry.run,
+        is_resumed,
+        route: entry.route,
+        // A link says so itself once it is decoded, and most have details.
+        has_details: Address::parse(&browser_history::fragment()).is_none()
+            && (prefers_details() || is_link()),
+        typed,
+        picks_keys,
+        explained: Option::map(explained, Rc::new),
+        ..ViewState::default()
     }
 }
 

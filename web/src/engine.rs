@@ -28,7 +28,6 @@ use self::pace::{Playback, STILL_POLL_MS};
 use self::poller::{Poller, is_inspection};
 use self::state::EngineUpdate;
 use crate::curriculum::attempt::Attempt;
-use crate::ui::click::on_single_click;
 use crate::wire::{Envelope, FromWorker, REPLY_TAG, ToWorker, decode, encode};
 
 #[wasm_bindgen]
@@ -152,10 +151,10 @@ impl EngineHandle {
         Callback::from(move |input| engine.send(control(input)))
     }
 
-    /// Returns a click handler that sends `control`. A double click counts once.
+    /// Returns a click handler that sends `control`.
     pub fn on_click(&self, control: impl Into<Control>) -> Callback<MouseEvent> {
         let (engine, control) = (self.clone(), control.into());
-        on_single_click(move || engine.send(control.clone()))
+        Callback::from(move |_: MouseEvent| engine.send(control.clone()))
     }
 
     /// Changes which details the frames include.

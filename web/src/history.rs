@@ -26,6 +26,7 @@ use self::chart::Chart;
 use self::table::ChangeTable;
 use crate::format::numbers::count;
 use crate::ui::palette::assignments;
+use crate::ui::session::use_saved;
 
 pub(crate) const TITLE: &str = "Who gave keys to whom";
 
@@ -93,7 +94,7 @@ pub(crate) fn History(props: &Props) -> Html {
         on_select,
         ..
     } = props;
-    let wants_table = use_state_eq(|| false);
+    let wants_table = use_saved(props.id, false);
     let has_changes = entries.len() > 1 && props.content.is_none();
     let is_table = has_changes && *wants_table;
     let chart = |placement| html! { <Chart id={props.id} entries={entries.clone()} {placement} is_named={props.is_comparing} selected={*selected} pending={*pending} {on_select} /> };

@@ -14,7 +14,7 @@ use crate::engine::state::CommandCount;
 use crate::state::{Action, ViewState};
 
 pub use channel::{Sender, use_channel};
-pub use file_drop::use_dropped_file;
+pub use file_drop::{first_file, use_dropped_file};
 pub use focus::{NODE_TABLE_ID, use_focus_recovery};
 pub(crate) use preferences::{is_persistent, store, stored, use_storage_changes};
 pub use preferences::{prefers_details, remember_details, use_preferences};

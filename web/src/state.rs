@@ -5,13 +5,13 @@ use std::rc::Rc;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::{Token, token};
-use ringlab_sim::internal::lab::protocol::{Action as LabAction, Control, WrongRead};
+use ringlab_sim::internal::lab::protocol::{Action as LabAction, BranchId, Control, WrongRead};
 use yew::Reducible;
 
 use crate::curriculum::attempt::Attempt;
-use crate::engine::pace::Playback;
+use crate::engine::pace::{Playback, SPEEDS};
 use crate::engine::state::EngineState;
-use crate::linked::{Course, LinkedView, Position};
+use crate::linked::{Course, LinkedView, Position, Selection};
 use crate::route::Route;
 use crate::ui::palette::ColourScheme;
 
@@ -42,7 +42,7 @@ pub enum Focus {
     Token(Token),
 }
 
-/// A tab of the Cluster view's side panel.
+/// A tab of the Cluster view's side panel. Links hold its index, so a new one goes last.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Panel {
     /// The node table, or the selected node.
@@ -82,7 +82,8 @@ impl Panel {
     }
 }
 
-/// The state of the user interface. Of this, only the theme, the Details switch and `letters_off` persist between visits.
+/// The state of the user interface. The theme, the Details switch and `letters_off` are preferences of the
+/// browser, and the tab saves the rest with its run.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ViewState {
     /// The selected theme.
@@ -125,6 +126,31 @@ pub struct ViewState {
     pub holds: bool,
     /// The held message that the user has picked.
     pub message: Option<u32>,
+    /// The branch whose metrics the charts overlay.
+    pub overlay: Option<BranchId>,
+    /// The step at which the story of the latest request has stopped, unless it plays.
+    pub told: Option<u64>,
+    /// Identifies the run, also across a reload.
+    pub run: u64,
+    /// Whether the tab has returned to the run after a reload or Back.
+    pub is_resumed: bool,
+    /// What was selected when the run was saved or linked.
+    pub(crate) opened_with: Selection,
+    /// Whether that waits for the end of the replay, before which its node or change may not exist.
+    pub(crate) is_selection_due: bool,
+}
+
+/// The view of a run that is opening.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Opening {
+    /// What its link or the tab says about the page.
+    pub view: LinkedView,
+    /// See [`ViewState::run`].
+    pub run: u64,
+    /// See [`ViewState::is_resumed`].
+    pub is_resumed: bool,
+    /// The generation of the run that is still on screen.
+    pub replaced: u32,
 }
 
 /// An update to [`ViewState`].
@@ -170,8 +196,14 @@ pub enum Action {
     Pick(u32),
     /// Shows where a key goes while it is typed, or stops showing that.
     Type(Option<Vec<u8>>),
-    /// Applies a link's view state. The number is the generation of the run that is still on screen.
-    Adopt(LinkedView, u32),
+    /// Applies the view of a run that is opening.
+    Adopt(Box<Opening>),
+    /// Applies the selection of that view, once the run has been replayed.
+    RestoreSelection,
+    /// Chooses the branch that the charts overlay.
+    Overlay(Option<BranchId>),
+    /// Records where the story of the latest request has stopped.
+    Tell(Option<u64>),
     /// Records whether the last link could not be opened.
     LinkRejected(bool),
     /// Shows a view.
@@ -213,9 +245,37 @@ impl ViewState {
         }
     }
 
-    /// Returns what a link should say about this state.
-    pub(crate) fn linked(&self) -> LinkedView {
+    /// Returns whether the user has acted on the run, now or before the tab returned to it.
+    pub(crate) fn has_acted(&self, state: &EngineState) -> bool {
+        state.has_acted || self.opened_with.acted.is_some() && self.is_showing(state)
+    }
+
+    /// Returns whether the run has opened, and its selection has yet to be applied.
+    pub(crate) fn is_restoring(&self, state: &EngineState) -> bool {
+        self.is_selection_due && self.is_showing(state)
+    }
+
+    /// Returns what the tab saves of this state with its run.
+    pub(crate) fn linked(&self, state: &EngineState) -> LinkedView {
+        let mut selection = self.opened_with;
+        if !self.is_selection_due {
+            selection.node = self.selected().map(|node| node.0.into());
+            selection.token = match self.focus {
+                Focus::Token(token) => Some(token.0),
+                Focus::Ring | Focus::Node(_) => None,
+            };
+            selection.change = self.past_change.map(u64::from);
+            selection.overlay = self.overlay.map(u64::from);
+            selection.told = self.told;
+        }
+        let speed = self.playback.speed;
+        selection.speed = (speed != 1.0).then(|| (speed * 1e3).round() as u64);
+        selection.tab = (self.panel != Panel::default()).then_some(self.panel as u64);
+        selection.hold = self.holds.then_some(1);
+        selection.message = self.message.map(u64::from);
+        selection.acted = self.has_acted(state).then_some(1);
         LinkedView {
+            selection,
             route: self.route.clone(),
             has_details: self.has_details,
             is_comparing: self.is_comparing,
@@ -253,6 +313,45 @@ impl ViewState {
         Control::Undo {
             keep: self.position().map_or(0, |position| position.since),
         }
+    }
+
+    fn adopt(
+        &mut self,
+        Opening {
+            view,
+            run,
+            is_resumed,
+            replaced,
+        }: Opening,
+    ) {
+        (self.route, self.has_details) = (view.route, view.has_details);
+        (self.is_comparing, self.focus) = (view.is_comparing, Focus::Ring);
+        (self.course, self.replaced_run) = (view.course, Some(replaced));
+        if std::mem::replace(&mut self.run, run) != run {
+            (self.typed, self.explained) = (None, None);
+        }
+        (self.is_resumed, self.is_link_rejected) = (is_resumed, false);
+        let selection = view.selection;
+        let tab = selection.tab.and_then(|tab| Panel::ALL.get(tab as usize));
+        self.panel = tab.copied().unwrap_or_default();
+        let speed = selection.speed.map(|speed| speed as f64 / 1e3);
+        self.playback.speed = speed.filter(|it| SPEEDS.contains(it)).unwrap_or(1.0);
+        self.holds = selection.hold.is_some();
+        self.message = selection.message.map(|id| id as u32);
+        (self.overlay, self.opened_with, self.is_selection_due) = (None, selection, true);
+    }
+
+    /// What the user has selected during the replay stays.
+    fn restore_selection(&mut self) {
+        let selection = self.opened_with;
+        self.is_selection_due = false;
+        if self.focus == Focus::Ring {
+            let node = selection.node.map(|id| Focus::Node(NodeId(id as u32)));
+            let range = selection.token.map(|at| Focus::Token(Token(at)));
+            self.focus = node.or(range).unwrap_or_default();
+        }
+        self.past_change = self.past_change.or(selection.change.map(|id| id as u32));
+        self.overlay = self.overlay.or(selection.overlay.map(|id| id as BranchId));
     }
 
     fn apply(&mut self, action: Action) {
@@ -315,12 +414,10 @@ impl ViewState {
                     .map_or(Focus::Ring, |key| Focus::Token(token(key)));
                 self.typed = key;
             }
-            Action::Adopt(view, generation) => {
-                (self.route, self.has_details) = (view.route, view.has_details);
-                (self.is_comparing, self.focus) = (view.is_comparing, Focus::Ring);
-                (self.course, self.replaced_run) = (view.course, Some(generation));
-                (self.holds, self.message, self.is_link_rejected) = (false, None, false);
-            }
+            Action::Adopt(opening) => self.adopt(*opening),
+            Action::RestoreSelection => self.restore_selection(),
+            Action::Overlay(branch) => self.overlay = branch,
+            Action::Tell(step) => self.told = step,
             Action::Navigate(route) => self.route = route,
             Action::Escape if self.shortcuts_open => self.shortcuts_open = false,
             Action::Escape if self.focus == Focus::Ring => self.is_comparing = false,

@@ -221,6 +221,24 @@ fn a_put_beside_a_sibling_spares_it_and_says_why_its_own_previous_one_stays() {
 }
 
 #[test]
+fn a_get_explains_the_value_of_a_key_that_nobody_has_put() {
+    let mut page = Page::new();
+    let key = "key-0000001";
+    for is_loaded in [true, false] {
+        page.send(
+            Command::Request(User::Ada, Request::Get { key: key.into() }),
+            1_000,
+        );
+        let steps = page.story().expect("a request was sent").steps;
+        assert_eq!(
+            steps.iter().any(|it| it.text.contains("request count")),
+            is_loaded
+        );
+        page.send(setup::put(User::Ada, key, "100"), 1_000);
+    }
+}
+
+#[test]
 fn a_node_that_has_left_keeps_its_name() {
     let mut page = Page::new();
     page.send(keep_copies(3), 1_000);

@@ -1,6 +1,5 @@
 //! Widgets and colours. Nothing here knows the engine or the state of the page.
 
-pub(crate) mod click;
 pub(crate) mod clipboard;
 pub mod dom;
 pub mod download;

@@ -33,7 +33,6 @@ for (const one of cases) {
     async ({ cluster, page }) => {
       await cluster.open({ ...one, virtualNodes: 1, seconds: 6, actions: ACTIONS });
       if (one.view === 'cluster') await cluster.tab('Request');
-      await cluster.click('Skip to the result');
       await expect(page.locator('#app [data-card]', { hasText: '2 siblings' })).toHaveCount(3);
       for (const viewport of WINDOWS) {
         await page.setViewportSize(viewport);
@@ -72,7 +71,6 @@ for (const keys of ['words', 5_000]) {
           actions: ACTIONS,
           view: 'cluster?simple',
         });
-        await cluster.click('Skip to the result');
         await expect(page.locator('#app [data-card]', { hasText: '2 siblings' })).toHaveCount(N);
         for (const viewport of SMALL_WINDOWS) {
           await page.setViewportSize(viewport);

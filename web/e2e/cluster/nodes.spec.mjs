@@ -118,3 +118,10 @@ test('a full queue of changes is explained', { tag: '@long' }, async ({ cluster,
   await expect(cluster.controls.getByRole('alert')).toContainText('64 changes are already queued');
   await expect(cluster.role('button', 'Add node')).toBeDisabled();
 });
+
+test('a double click adds one node', { tag: ['@long', '@ci'] }, async ({ cluster }) => {
+  await cluster.open({ nodes: 3 });
+  await cluster.role('button', 'Add node').dblclick({ delay: 100 });
+  await cluster.finish();
+  await expect(cluster.summary).toContainText('All 4 nodes');
+});

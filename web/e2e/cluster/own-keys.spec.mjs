@@ -105,7 +105,7 @@ test("a link's fingerprint answers the questions about its file", LONG, async ({
   await paste(cluster, 'Ann\nBo');
   await expect(page.locator(NAMES)).toHaveCount(2);
   const link = await cluster.copyLink();
-  await page.evaluate(() => sessionStorage.clear());
+  await cluster.forget();
   await cluster.open(link);
   await cluster.click('Load the keys');
   await cluster.role('textbox', 'Keys to load').fill(table);

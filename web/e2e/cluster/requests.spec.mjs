@@ -32,7 +32,6 @@ test('a failure names a slow node when a crash does not explain it', { tag: '@lo
   const actions = [{ Command: { Fault: { Crash: 1 } } }, { Slow: [2, 2_000] }, { Command: get }];
   await cluster.open({ nodes: 3, keys: 'none', seconds: 3, actions: actions.map((action) => ({ at: 1e6, action })) });
   await cluster.tab('Request');
-  await cluster.click('Skip to the result');
   await expect(page.locator('.narration')).toContainText('node-1 is down, and none came from node-2 in time');
 });
 

@@ -1,4 +1,5 @@
 // Playback, rewinding and branches.
+/* global ringlabLoader */
 
 import { expect, test } from '../support/cluster.mjs';
 import { expectLegible } from '../support/legible.mjs';
@@ -57,19 +58,18 @@ test(
   'a timeline that the tab cannot keep, or another release kept, is not lost in silence',
   { tag: '@long' },
   async ({ cluster, page }) => {
-    const kept = () => page.evaluate(() => sessionStorage.getItem('ringlab-timeline'));
     await cluster.open({ rate: 20, seconds: 4 });
     await cluster.role('slider', 'Time').fill('500');
-    await expect.poll(kept).not.toBeNull();
-    await page.evaluate(
-      (text) => sessionStorage.setItem('ringlab-timeline', text),
-      (await kept()).replace(/ \d+\.\d+\.\S+ /, ' 0.0.1 '),
-    );
+    await expect.poll(() => JSON.parse(linkText(page.url())).at).toBe(2e6);
+    await page.evaluate(() => {
+      const { get, set } = ringlabLoader.session;
+      set('runs', get('runs').replace(/ \d+\.\d+\.\S+ /, ' 0.0.1 '));
+    });
     await page.reload();
     await expect(page.getByRole('alert')).toContainText('Ringlab was updated');
     await cluster.idle();
     await expect(cluster.clock).toHaveText('2.000 s');
-    await expect.poll(kept).toBeNull();
+    await cluster.saved();
 
     await page.evaluate(() => {
       for (let size = 1 << 22, index = 0; size > 0; index += 1) {
@@ -81,7 +81,7 @@ test(
       }
     });
     await cluster.role('slider', 'Time').fill('200');
-    await expect(page.getByRole('alert')).toContainText('no room for the whole timeline');
+    await expect(page.getByRole('alert')).toContainText('no room for all your work');
     await cluster.click('Go to latest');
     await expect(page.getByRole('alert')).toBeHidden();
   },
@@ -208,3 +208,11 @@ test(
     expect(await cluster.digest()).toBe(digest);
   },
 );
+
+test('a rewound run says so without Details', { tag: ['@long', '@ci'] }, async ({ cluster }) => {
+  await cluster.open({ seconds: 2 });
+  await cluster.role('slider', 'Time').fill('100');
+  await cluster.role('switch', 'Details').uncheck();
+  await cluster.click('Go to latest', cluster.result);
+  await expect(cluster.result).not.toContainText('in the past');
+});

@@ -1,5 +1,7 @@
 // Drives the Cluster view. Tests open it paused, so time passes only when they ask.
 
+/* global ringlabLoader */
+
 import { runLink } from './run-link.mjs';
 import { test as base, expect } from './test.mjs';
 
@@ -69,6 +71,26 @@ export class Cluster {
   async idle() {
     do await this.page.waitForFunction((idle) => document.querySelector(idle), IDLE);
     while (!(await this.page.evaluate(isIdleAfterRendering, IDLE)));
+  }
+
+  /** Waits until a reload would keep the last action. */
+  async saved() {
+    await this.idle();
+    await this.page.waitForFunction(() => !document.documentElement.hasAttribute('data-saving'), null, { polling: 20 });
+  }
+
+  async reload() {
+    await this.saved();
+    await this.page.reload();
+    await this.saved();
+  }
+
+  /** Empties the tab's storage, and keeps the open page from filling it again. */
+  forget() {
+    return this.page.evaluate(() => {
+      ringlabLoader.session.save = () => true;
+      sessionStorage.clear();
+    });
   }
 
   async click(name, scope) {

@@ -28,7 +28,7 @@ export class Plan extends Cluster {
 
   /** Opens a URL fragment as another browser would, without what this tab has kept. */
   async follow(fragment) {
-    await this.page.evaluate(() => sessionStorage.clear());
+    await this.forget();
     await super.open(fragment);
   }
 

@@ -2,7 +2,7 @@
 //!
 //! An entry's URL holds the run as it was when the user left that entry. Its state holds the run's
 //! id. If Back or Forward reaches an entry with the current id, only the view changes. Any other entry
-//! opens the run in its URL.
+//! opens the run that the tab has saved under its id, or else the one in its URL.
 
 use gloo::utils::{history, window};
 use wasm_bindgen::JsValue;
@@ -14,7 +14,7 @@ use crate::ui::dom::url_for;
 /// The simulation run and the view that one browser history entry refers to.
 #[derive(Clone, PartialEq)]
 pub(super) struct Entry {
-    /// When the run was opened, which identifies it.
+    /// Identifies the run: the time when it was opened, and a random part, since frames share their storage.
     pub run: u64,
     pub route: Route,
 }
@@ -23,7 +23,7 @@ impl Entry {
     /// Creates the first entry of a run.
     pub(super) fn start(route: Route) -> Self {
         Self {
-            run: js_sys::Date::now() as u64,
+            run: ((js_sys::Date::now() + js_sys::Math::random()) * 1e3) as u64,
             route,
         }
     }

@@ -26,6 +26,10 @@ pub(super) fn FileDrop() -> Html {
                 }
             }
             (None, Some(file)) => {
+                // These views would not show what became of the file.
+                if matches!(view, View::Learn | View::Live) {
+                    dispatch.dispatch(Action::Navigate(Route::default()));
+                }
                 dispatch.dispatch(Action::PickKeys(true));
                 engine.load_file(&file);
             }

@@ -1,30 +1,32 @@
 //! Keeps the URL fragment and the run in sync, and copies links.
 
+use std::rc::Rc;
+
 use gloo::events::EventListener;
-use gloo::timers::callback::Timeout;
 use gloo::utils::window;
 use yew::prelude::*;
 
-use super::browser_history::{Entry, fragment, route_of, set_fragment};
-use super::kept;
+use super::browser_history::{Entry, fragment, route_of};
+use super::saving::{self, PlanPrefix, Saver};
 use super::views_host::LatestPlan;
 use crate::course::progress;
 use crate::engine::state::{EngineState, Throttled};
 use crate::format::text::{plural, reason as sentence};
-use crate::hooks::{Dispatch, Sender, prefers_details, use_channel, use_dispatch, use_engine};
+use crate::hooks::{
+    Dispatch, Sender, action, prefers_details, use_channel, use_dispatch, use_engine,
+};
 use crate::linked::LinkedView;
+use crate::request::player::LAST_STEP;
 use crate::route::View;
-use crate::state::Action;
+use crate::state::{Action, Opening};
 use crate::ui::clipboard::{Clipboard, use_clipboard};
 use crate::ui::dom::url_for;
 use crate::ui::widgets::{Notice, Tone};
 use crate::views::cluster::PanelProps;
 use crate::wire::keys::own_keys;
-use crate::wire::link::{EncodedRun, Kept, LinkChannel, LinkReply, LinkRequest};
+use crate::wire::link::{LinkChannel, LinkReply, LinkRequest, Shown, Source};
 use crate::wire::views::ToViews;
 
-/// The delay between a change and the URL update, which browsers rate-limit.
-pub(super) const WRITE_DELAY_MS: u32 = 250;
 /// The most keys that the user is offered to put in a link.
 const LINKED_KEYS_MAX: u64 = 100;
 
@@ -35,15 +37,27 @@ pub(super) struct Props {
     pub paused: bool,
     /// Whether `view` belongs to the run in `state`, and not to one that is opening.
     pub is_showing: bool,
+    /// Whether the selection of `view` waits for the end of the replay.
+    pub is_restoring: bool,
+    pub is_resumed: bool,
 }
 
 impl Props {
     pub(super) fn new(PanelProps { state, view, .. }: PanelProps) -> Self {
         Self {
             is_showing: view.is_showing(&state),
+            is_resumed: view.is_resumed,
+            is_restoring: view.is_restoring(&state),
+            view: view.linked(&state),
             state,
-            view: view.linked(),
             paused: view.playback.paused,
+        }
+    }
+
+    fn shown(&self) -> Shown {
+        Shown {
+            view: self.view.to_string(),
+            paused: self.paused,
         }
     }
 }
@@ -53,7 +67,7 @@ enum Problem {
     Rejected { reason: String, kept: bool },
     TooLarge(String),
     PlanTooLarge(String),
-    TimelineTooLarge,
+    NoRoom,
     TimelineLost,
     NotShared(String),
 }
@@ -72,9 +86,9 @@ impl Problem {
             Self::PlanTooLarge(reason) => {
                 format!("The address does not save this plan. {}", sentence(reason))
             }
-            Self::TimelineTooLarge => {
-                "This tab has no room for the whole timeline. A reload would keep \
-                only this branch, without its later actions."
+            Self::NoRoom => {
+                "This tab has no room for all your work. A reload could lose what the address does not \
+                hold: other branches, your keys or pasted text."
                     .to_owned()
             }
             Self::TimelineLost => {
@@ -93,29 +107,29 @@ impl Problem {
     }
 }
 
-/// The part of the address before the run, in Plan and Compare.
-#[derive(Clone, Default, PartialEq)]
-struct PlanPrefix {
-    text: String,
-    /// Whether it was made from the plan in this tab, and not taken from a link.
-    is_own: bool,
-}
-
 /// Opens the URL's link, rewrites the URL after each action, and reports problems with either.
 #[component]
 pub(super) fn AddressBar(props: &Props) -> Html {
     let (dispatch, engine) = (use_dispatch(), use_engine());
     let (problem, plan) = (use_state_eq(|| None), use_state_eq(PlanPrefix::default));
     let shown_plan = props.view.route.view.has_plan().then(|| (*plan).clone());
+    let saver = use_memo((), |()| Saver::default());
     let replies = Replies {
         generation: props.state.generation,
+        saver: saver.clone(),
         problem: problem.clone(),
         plan: plan.setter(),
         shown_plan: shown_plan.clone(),
         dispatch: dispatch.clone(),
     };
     let links = use_channel::<LinkChannel>(move |reply| {
-        if matches!(reply, LinkReply::Accepted { paused: true, .. }) {
+        if matches!(
+            reply,
+            LinkReply::Accepted {
+                shown: Shown { paused: true, .. },
+                ..
+            }
+        ) {
             engine.pause();
         }
         replies.handle(reply)
@@ -124,7 +138,13 @@ pub(super) fn AddressBar(props: &Props) -> Html {
     let state = &props.state;
     let is_idle = !state.is_busy() && state.loading.is_none();
     let is_latest = state.now >= state.frame.end;
-    kept::use_saved_time(is_idle.then_some(state.now), is_latest);
+    saving::use_last_save((is_idle && props.is_showing).then_some(state.now));
+    let restore = action(&dispatch, Action::RestoreSelection);
+    use_effect_with(is_idle && props.is_restoring, move |&is_due| {
+        if is_due {
+            restore.emit(());
+        }
+    });
     let run = (
         state.generation,
         state.sent,
@@ -132,15 +152,20 @@ pub(super) fn AddressBar(props: &Props) -> Html {
         is_latest,
         state.frame.queued_virtual_nodes,
     );
-    let view = props.view.to_string();
-    let request = LinkRequest::Encode {
-        view: view.clone(),
-        paused: props.paused,
-    };
-    let address = (run, shown_plan, view, props.paused);
+    let (generation, shown) = (state.generation, props.shown());
+    let address = (run, shown_plan, shown.clone());
     use_effect_with((address, navigations, is_idle), move |_| {
-        let write = is_idle.then(|| Timeout::new(WRITE_DELAY_MS, move || links.send(&request)));
-        move || drop(write)
+        let request = move |number| {
+            let entry = Entry::current().map_or(0, |entry| entry.run);
+            links.send(&LinkRequest::Save {
+                number,
+                generation,
+                entry,
+                shown,
+            });
+        };
+        let timer = is_idle.then(|| saver.schedule(request));
+        move || drop(timer)
     });
     let on_close = Callback::from({
         let problem = problem.clone();
@@ -159,6 +184,7 @@ pub(super) fn AddressBar(props: &Props) -> Html {
 /// Applies the worker's replies to the address bar and the view.
 struct Replies {
     generation: u32,
+    saver: Rc<Saver>,
     problem: UseStateHandle<Option<Problem>>,
     plan: UseStateSetter<PlanPrefix>,
     /// `None` outside Plan and Compare.
@@ -173,22 +199,13 @@ impl Replies {
         } = self;
         match reply {
             LinkReply::Accepted {
-                view,
-                paused,
+                shown,
+                source,
                 plan,
                 plan_prefix,
             } => {
                 problem.set(None);
-                let view = LinkedView::parse(&view);
-                if let Some(entry) = Entry::current() {
-                    Entry {
-                        route: view.route.clone(),
-                        ..entry
-                    }
-                    .replace();
-                }
-                dispatch.dispatch(Action::Adopt(view, self.generation));
-                dispatch.dispatch(Action::Pause(paused));
+                self.adopt(shown, source);
                 if !plan_prefix.is_empty() {
                     self.plan.set(PlanPrefix {
                         text: plan_prefix,
@@ -196,7 +213,7 @@ impl Replies {
                     });
                 }
                 if let Some(plan) = plan {
-                    kept::save_plan_prefix("");
+                    saving::forget_plan_prefix();
                     ToViews::Plan(plan).send();
                 }
             }
@@ -209,9 +226,17 @@ impl Replies {
                 problem.set(Some(Problem::Rejected { reason, kept }))
             }
             LinkReply::TimelineLost => problem.set(Some(Problem::TimelineLost)),
-            LinkReply::Keep(keys) => kept::save_keys(&keys),
-            LinkReply::Encoded(Err(reason)) => problem.set(Some(Problem::TooLarge(reason))),
-            LinkReply::Encoded(Ok(run)) => self.write(run),
+            LinkReply::Saved(saved) => {
+                let has_room =
+                    (self.saver).store(&saved, self.shown_plan.clone().unwrap_or_default());
+                let new = saved.fragment.err().map(Problem::TooLarge);
+                let new = new.or((!has_room).then_some(Problem::NoRoom));
+                if new.is_some()
+                    || matches!(**problem, Some(Problem::TooLarge(_) | Problem::NoRoom))
+                {
+                    problem.set(new);
+                }
+            }
             LinkReply::PlanEncoded(prefix) => {
                 match &prefix {
                     Err(reason) => problem.set(Some(Problem::PlanTooLarge(reason.clone()))),
@@ -235,20 +260,31 @@ impl Replies {
         }
     }
 
-    fn write(&self, EncodedRun { fragment, timeline }: EncodedRun) {
-        let plan = self.shown_plan.clone().unwrap_or_default();
-        set_fragment(&format!("{}{fragment}", plan.text));
-        if plan.is_own {
-            kept::save_plan_prefix(&plan.text);
+    /// Shows the view of a run that is opening, and makes its history entry agree.
+    fn adopt(&self, Shown { view, paused }: Shown, source: Source) {
+        let mut view = LinkedView::parse(&view);
+        let current = Entry::current().filter(|_| source != Source::File);
+        let mut entry = current
+            .clone()
+            .unwrap_or_else(|| Entry::start(view.route.clone()));
+        // A run has an entry for each view that was visited.
+        if source == Source::Visit {
+            view.route = entry.route.clone();
         }
-        if !kept::save_timeline(timeline.as_deref()) {
-            self.problem.set(Some(Problem::TimelineTooLarge));
-        } else if matches!(
-            *self.problem,
-            Some(Problem::TooLarge(_) | Problem::TimelineTooLarge)
-        ) {
-            self.problem.set(None);
+        entry.route = view.route.clone();
+        match current {
+            Some(_) => entry.replace(),
+            None => entry.push(),
         }
+        // Older links do not say where a story stood. Its start would show the run before the request.
+        view.selection.told = view.selection.told.or(paused.then_some(LAST_STEP));
+        self.dispatch.dispatch(Action::Adopt(Box::new(Opening {
+            view,
+            run: entry.run,
+            is_resumed: source == Source::Visit,
+            replaced: self.generation,
+        })));
+        self.dispatch.dispatch(Action::Pause(paused));
     }
 }
 
@@ -258,15 +294,17 @@ impl Replies {
 fn use_navigation(links: &Sender<LinkChannel>, props: &Props) -> u32 {
     let route = &props.view.route;
     let shown = use_mut_ref(|| None);
-    shown.replace(props.is_showing.then(|| props.view.to_string()));
+    shown.replace(props.is_showing.then(|| props.shown()));
     let dispatch = use_dispatch();
     let navigations = use_state(|| 0);
+    // The history entry of the run on screen. A dropped file adds one without a `popstate`.
+    let known = use_mut_ref(Entry::current);
+    let (opened, is_resumed) = (known.clone(), props.is_resumed);
+    use_effect_with(props.state.generation, move |_| {
+        opened.replace(Entry::current());
+    });
     let (links, setter, first_route) = (links.clone(), navigations.setter(), route.clone());
     use_effect_with((), move |()| {
-        let is_return = Entry::current().is_some();
-        let mut current = Entry::current().unwrap_or_else(|| Entry::start(first_route.clone()));
-        current.route = first_route.clone();
-        current.replace();
         let link = Some(fragment()).filter(|fragment| route_of(fragment).is_none());
         // A student who closed the tab goes on where they left off.
         let resumes =
@@ -275,15 +313,20 @@ fn use_navigation(links: &Sender<LinkChannel>, props: &Props) -> u32 {
             .filter(|_| resumes)
             .map(|place| place.to_string())
             .or(link);
+        // A link that is opened afresh shows what its reader would see.
+        let mut kept = saving::kept(true);
+        kept.keys.take_if(|_| !is_resumed);
         links.send(&LinkRequest::Open {
             fragment: link.unwrap_or_default(),
+            entry: Entry::current().map_or(0, |entry| entry.run),
             leaving: None,
-            kept: is_return.then(kept::load).unwrap_or_default(),
+            kept,
             student: progress::student_at(&fragment()),
         });
         let mut count = 0;
         let listener = EventListener::new(&window(), "popstate", move |_| {
             let (entry, fragment) = (Entry::current(), fragment());
+            let mut current = (known.take()).unwrap_or_else(|| Entry::start(first_route.clone()));
             let within_run = entry.clone().filter(|entry| entry.run == current.run);
             if let Some(route) = within_run
                 .map(|entry| entry.route)
@@ -293,21 +336,18 @@ fn use_navigation(links: &Sender<LinkChannel>, props: &Props) -> u32 {
                 current.replace();
                 dispatch.dispatch(Action::Navigate(route));
             } else {
-                // The time is that of an earlier visit to the page.
-                let kept = entry.as_ref().map(|_| Kept {
-                    at: None,
-                    ..kept::load()
-                });
                 current = entry.unwrap_or_else(|| Entry::start(current.route.clone()));
                 current.replace();
                 let leaving = shown.borrow().clone();
                 links.send(&LinkRequest::Open {
                     student: progress::student_at(&fragment),
                     fragment,
+                    entry: current.run,
                     leaving,
-                    kept: kept.unwrap_or_default(),
+                    kept: saving::kept(false),
                 });
             }
+            known.replace(Some(current));
             count += 1;
             setter.set(count);
         });
@@ -345,9 +385,7 @@ pub(super) fn CopyLink(props: &Props) -> Html {
         }
     });
     let latest = use_context::<LatestPlan>().expect("App provides the plan");
-    let (route, paused) = (&props.view.route, props.paused);
-    let view = props.view.to_string();
-    let has_plan = route.view.has_plan();
+    let (shown, has_plan) = (props.shown(), props.view.route.view.has_plan());
 
     let close = Callback::from({
         let copied = copied.setter();
@@ -365,8 +403,7 @@ pub(super) fn CopyLink(props: &Props) -> Html {
         let plan = latest.0.borrow().clone().filter(|_| has_plan);
         links.send(&LinkRequest::Share {
             has_keys,
-            view: view.clone(),
-            paused,
+            shown: shown.clone(),
             plan,
         })
     });
@@ -392,8 +429,7 @@ pub(super) fn CopyLink(props: &Props) -> Html {
 
 /// Says which part of the timeline the link holds, unless it holds all of it.
 fn branch_note(state: &EngineState) -> Option<String> {
-    let is_rewound = state.now < state.frame.end && state.frame.seeking.is_none();
-    let part = match (state.frame.branches.len(), is_rewound) {
+    let part = match (state.frame.branches.len(), state.is_rewound()) {
         (..=1, false) => return None,
         (..=1, true) => "the run up to the time shown, and nothing after it".to_owned(),
         (all, false) => format!("one branch of {all}: the one shown"),

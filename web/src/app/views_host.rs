@@ -10,7 +10,7 @@ use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
-use super::link::WRITE_DELAY_MS;
+use super::saving::WRITE_DELAY_MS;
 use crate::hooks::{use_channel, use_dispatch, use_engine, use_shared};
 use crate::route::{Route, View};
 use crate::state::Action;

@@ -41,7 +41,7 @@ pub(super) fn ChallengeCard(
     use_storage_changes();
     let latest = use_state_eq(|| None::<(u32, Verdict)>);
     let setter = latest.setter();
-    let has_acted = state.has_acted;
+    let has_acted = view.has_acted(state);
     let judge = use_channel::<ChallengeChannel>(
         move |(run, verdict, solution): (u32, Verdict, Option<String>)| {
             let address = Address::Challenge(verdict.attempt.chapter, verdict.attempt.name.clone());

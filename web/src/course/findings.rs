@@ -7,6 +7,7 @@ use ringlab_sim::internal::engine::protocol::{
     Answer, ChangeReport, Condition, NodeTable, Request,
 };
 use ringlab_sim::internal::lab::protocol::{ReplicaVersions, UserRequest};
+use serde::{Deserialize, Serialize};
 
 use crate::engine::nodes::{name_of, row_of};
 use crate::engine::state::EngineState;
@@ -23,7 +24,7 @@ pub(crate) struct Facts<'a> {
     pub is_comparing: bool,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Finding {
     /// The index of the choice that came true. It is beyond them if none did.
     pub choice: usize,

@@ -1,8 +1,9 @@
 //! The card beside the picture that leads through a step of the course: a prediction, a task, and
 //! what came of it.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 
+use serde::{Deserialize, Serialize};
 use yew::prelude::*;
 
 use super::findings::{Facts, Finding};
@@ -14,13 +15,15 @@ use crate::engine::state::EngineState;
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
 use crate::linked::Position;
 use crate::state::{Action, ViewState};
-use crate::ui::click::on_single_click;
 use crate::ui::dom::{focus, focus_when_shown};
 use crate::ui::prose::prose;
+use crate::ui::session::{self, use_saved};
 use crate::views::cluster::headline::activity;
 use crate::views::cluster::key_form::send;
 use crate::views::cluster::{PanelProps, Part, Playing};
 
+/// The part of the session with the [`Memory`].
+const MEMORY: &str = "step";
 const FIRST_CHOICE: &str = "prediction-0";
 const STEP_TEXT: &str = "step-text";
 pub(super) const CHALLENGE_TEXT: &str = "challenge-text";
@@ -56,23 +59,27 @@ pub(super) fn Guide(Props { panel, playing }: &Props) -> Html {
         since: position.since,
         is_comparing: view.is_comparing,
     });
-    let (finding, is_outdated) = use_finding((state.generation, place), step, facts.as_ref());
-    // A step that is done when it opens is someone else's run, or has been recorded before.
-    let was_open = use_memo((state.generation, place), |_| Cell::new(false));
-    was_open.update(|it| it || facts.is_some() && finding.is_none());
-    let is_done = was_open.get() && finding.as_ref().is_some_and(|it| !it.is_off_task);
+    let visit = (view.run, place.step as u64);
+    let Memory {
+        finding,
+        then,
+        now,
+        was_open,
+        ..
+    } = use_memory(visit, step, facts.as_ref());
+    let is_outdated = now > then;
+    let is_done = was_open && finding.as_ref().is_some_and(|it| !it.is_off_task);
     use_effect_with(is_done.then_some(place), |done| {
         if let Some(place) = *done {
             progress::finish(place);
         }
     });
-    let recapped = use_state_eq(|| None);
+    let recapped = use_saved("recapped", None);
     if !panel.screen.has(Part::Guide) {
         return Html::default();
     }
 
-    let visit = Some((state.generation, place));
-    let is_recap = *recapped == visit;
+    let is_recap = *recapped == Some(visit);
     let is_off_task = finding.as_ref().is_some_and(|it| it.is_off_task) && !is_recap;
     let again: Button = ("Start over", Some(open(Address::Step(place))));
     let next: Button = match onward(place, is_off_task, state, &dispatch) {
@@ -81,7 +88,12 @@ pub(super) fn Guide(Props { panel, playing }: &Props) -> Html {
             "Take the challenge",
             Some(move_on(progress::challenge(place.chapter))),
         ),
-        None => ("Sum up", Some(on_single_click(move || recapped.set(visit)))),
+        None => (
+            "Sum up",
+            Some(Callback::from(move |_: MouseEvent| {
+                recapped.set(Some(visit))
+            })),
+        ),
     };
     let [(label, onclick), other] = match finding {
         Some(_) if is_off_task => [again, next],
@@ -128,25 +140,39 @@ pub(super) fn Guide(Props { panel, playing }: &Props) -> Html {
     }
 }
 
-/// Returns the step's finding, and whether the student has acted since. The first that answers the
-/// question stands, unless the run is rewound to before it.
+/// What the guide has seen of a step.
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Memory {
+    /// The run, and the index of the step.
+    visit: (u64, u64),
+    /// The first finding that answers the question stands, unless the run is rewound to before it.
+    finding: Option<Finding>,
+    /// The number of actions when it was found.
+    then: u32,
+    now: u32,
+    /// Whether the task was once still to do. Otherwise the run is someone else's, or was recorded before.
+    was_open: bool,
+}
+
 #[hook]
-fn use_finding(
-    visit: (u32, Place),
-    step: &Step,
-    facts: Option<&Facts<'_>>,
-) -> (Option<Finding>, bool) {
-    // The finding, and the numbers of actions then and now.
-    let memory = use_memo(visit, |_| RefCell::new((None::<Finding>, 0, 0)));
-    let (finding, then, now) = &mut *memory.borrow_mut();
+fn use_memory(visit: (u64, u64), step: &Step, facts: Option<&Facts<'_>>) -> Memory {
+    let memory = use_memo(visit, |&visit| {
+        let saved = session::get_value(MEMORY).filter(|it: &Memory| it.visit == visit);
+        RefCell::new(saved.unwrap_or(Memory {
+            visit,
+            ..Memory::default()
+        }))
+    });
+    let memory = &mut *memory.borrow_mut();
     if let Some(facts) = facts {
-        *now = facts.state.frame.actions;
-        if finding.as_ref().is_none_or(|it| it.is_off_task) || *now < *then {
-            *finding = step.outcome(facts);
-            *then = *now;
+        memory.now = facts.state.frame.actions;
+        if memory.finding.as_ref().is_none_or(|it| it.is_off_task) || memory.now < memory.then {
+            (memory.finding, memory.then) = (step.outcome(facts), memory.now);
         }
+        memory.was_open |= memory.finding.is_none();
+        session::set_value(MEMORY, memory);
     }
-    (finding.clone(), *now > *then)
+    memory.clone()
 }
 
 fn instructions(step: &Step, prediction: Option<usize>, playing: Option<Playing>) -> Html {
@@ -266,7 +292,7 @@ fn perform(
     dispatch: &Dispatch,
 ) -> Callback<MouseEvent> {
     let (engine, dispatch, is_paused) = (engine.clone(), dispatch.clone(), view.playback.paused);
-    on_single_click(move || {
+    Callback::from(move |_: MouseEvent| {
         // Several findings need time to pass.
         if is_paused {
             dispatch.dispatch(Action::Pause(false));
@@ -282,12 +308,12 @@ fn perform(
 }
 
 pub(super) fn open(address: Address) -> Callback<MouseEvent> {
-    on_single_click(move || progress::open(&address))
+    Callback::from(move |_: MouseEvent| progress::open(&address))
 }
 
 /// Opens a challenge from a step or the reverse. Its card takes the place of this one, and so the focus.
 pub(super) fn move_on(address: Address) -> Callback<MouseEvent> {
-    on_single_click(move || {
+    Callback::from(move |_: MouseEvent| {
         progress::open(&address);
         focus_when_shown(match address {
             Address::Step(_) => STEP_TEXT,
@@ -312,7 +338,7 @@ fn onward(
     }
     let dispatch = dispatch.clone();
     let since = state.frame.actions;
-    Some(on_single_click(move || {
+    Some(Callback::from(move |_: MouseEvent| {
         progress::save_place(&Address::Step(place));
         dispatch.dispatch(Action::Step(Position {
             place,

@@ -7,6 +7,7 @@ mod totals;
 use std::rc::Rc;
 
 use ringlab_plan::internal::format::csv_field;
+use wasm_bindgen_futures::spawn_local;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
@@ -15,12 +16,16 @@ use self::roster::own_text;
 use self::totals::{Owner, Total, Totals};
 use crate::curriculum::attempt::Status;
 use crate::format::numbers::ratio;
-use crate::hooks::use_channel;
+use crate::hooks::{first_file, use_channel};
 use crate::ui::dom::url_for;
 use crate::ui::download::download;
+use crate::ui::session::{self, use_saved_text};
 use crate::ui::widgets::{Card, Notice, Table, Tone};
+use crate::views::plan::read_text;
 use crate::wire::marking::{LINKS_MAX, Mark, Marking as Reply, MarkingChannel};
 
+/// The part of the session with the pasted text.
+const PASTED: &str = "homework";
 /// The columns that follow those of the pasted rows.
 const HEADINGS: [&str; 6] = [
     "Name in the link",
@@ -90,6 +95,9 @@ impl Reducible for Sheet {
 #[component]
 pub(super) fn Marking() -> Html {
     let (sheet, links) = (use_reducer(Sheet::default), use_node_ref());
+    let oninput = use_saved_text(PASTED.to_owned(), &links);
+    let unread = use_state_eq(|| None);
+    let ondrop = take_file(links.clone(), unread.setter());
     let updates = sheet.dispatcher();
     let worker = use_channel::<MarkingChannel>(move |(id, reply)| {
         updates.dispatch(Update::Reply(id, reply))
@@ -131,7 +139,7 @@ pub(super) fn Marking() -> Html {
             <p class="muted">
                 { format!("A student types their name into a challenge, which gives them a variant of their own, and hands in what Copy my solutions gives. Paste up to {LINKS_MAX} links here. Each is replayed and judged in this browser. Beside a student’s name or number, a link counts only if it has that too.") }
             </p>
-            <textarea ref={&links} class="input pasted" rows="5" spellcheck="false" aria-label="Links to mark"
+            <textarea ref={&links} class="input pasted" rows="5" spellcheck="false" aria-label="Links to mark" {oninput} {ondrop}
                 placeholder="Links, or rows from a spreadsheet or a CSV file. The other columns are kept." />
             <div class="row">
                 <button class="button" onclick={ask(true)}>{ "Mark links" }</button>
@@ -142,7 +150,7 @@ pub(super) fn Marking() -> Html {
                     <progress class="progress" max="1" value={ratio(sheet.rows.len() as u64, sheet.expected as u64).to_string()} aria-label="Marking" />
                 }
             </div>
-            if let Some(refusal) = &sheet.refusal { <Notice tone={Tone::Bad}>{ refusal }</Notice> }
+            if let Some(refusal) = unread.as_ref().or(sheet.refusal.as_ref()) { <Notice tone={Tone::Bad}>{ refusal }</Notice> }
             if is_done { { layout.view(&sheet.rows, &choose) } }
             if let Some(totals) = totals { { totals_table(totals) } }
             if !sheet.rows.is_empty() {
@@ -153,6 +161,29 @@ pub(super) fn Marking() -> Html {
             }
         </Card>
     }
+}
+
+/// Returns a handler that adds the text of a dropped file to that of `area`.
+fn take_file(area: NodeRef, error: UseStateSetter<Option<String>>) -> Callback<DragEvent> {
+    Callback::from(move |event: DragEvent| {
+        let Some((file, area)) = first_file(&event).zip(area.cast::<HtmlTextAreaElement>()) else {
+            return;
+        };
+        event.prevent_default();
+        let error = error.clone();
+        spawn_local(async move {
+            let added = read_text(&file).await.map(|text| {
+                let text = format!("{}\n{text}", area.value().trim_end_matches('\n'));
+                area.set_value(text.trim_start_matches('\n'));
+                session::set(PASTED, Some(&area.value()));
+            });
+            error.set(
+                added
+                    .err()
+                    .map(|cause| format!("{} was not opened: {cause}.", file.name())),
+            );
+        });
+    })
 }
 
 fn totals_table(totals: &Totals) -> Html {

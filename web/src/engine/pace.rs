@@ -10,6 +10,9 @@ use ringlab_core::time::Instant;
 #[cfg(test)]
 mod tests;
 
+/// The speeds that the user can choose.
+pub(crate) const SPEEDS: [f64; 7] = [0.001, 0.01, 0.1, 1.0, 4.0, 15.0, 60.0];
+
 /// The wall-clock time over which a quick change is spread.
 const CHANGE_MS: f64 = 3_000.0;
 /// The cap on a frame's duration, so that a late frame does not make the simulation jump.

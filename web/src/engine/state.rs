@@ -63,6 +63,8 @@ pub struct EngineState {
     pub sent: CommandCount,
     /// Whether the user has acted on this run since it was opened.
     pub has_acted: bool,
+    /// Whether they have sent it any control, such as a move on the timeline.
+    pub has_sent: bool,
     /// Edits that the engine has not applied yet.
     pub pending: PendingEdits,
     /// The commands that the engine most recently refused.
@@ -162,6 +164,11 @@ impl EngineState {
         self.number < self.awaited.max(1) || self.frame.seeking.is_some()
     }
 
+    /// Returns whether the run stands before the end of its branch.
+    pub(crate) fn is_rewound(&self) -> bool {
+        self.now < self.frame.end && self.frame.seeking.is_none()
+    }
+
     /// Returns the entries of [`Self::layouts`].
     pub(crate) fn entries(&self) -> &[Arc<HistoryEntry>] {
         self.layouts.get().map_or(&[], Vec::as_slice)
@@ -199,6 +206,7 @@ impl EngineState {
         }
         self.awaited = number;
         self.sent.0 += 1;
+        self.has_sent = true;
         self.has_acted |= matches!(control, Control::Act(_));
         self.refusals = Refusals::default();
         self.error = None;

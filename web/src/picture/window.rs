@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use ringlab_core::ring::TokenRange;
 use ringlab_core::ring::hash::Token;
+use serde::{Deserialize, Serialize};
 use yew::Reducible;
 
 use crate::spans::Span;
@@ -15,7 +16,7 @@ const WIDTH_MIN: f64 = 1.0 / (1u64 << 28) as f64;
 /// A stretch of the ring, as fractions of it. It may wrap past 1.
 ///
 /// An *offset* is a place within the window, from 0 to 1.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Window {
     pub start: f64,
     pub width: f64,

@@ -19,6 +19,8 @@ const BRISK_MS: u32 = 4_000;
 const BRISK_STEPS_MIN: u32 = 6;
 /// Stands for the last step of a story that may yet grow.
 const END: usize = usize::MAX - 1;
+/// The same in a link.
+pub(crate) const LAST_STEP: u64 = 999;
 
 /// A story, and the step that is shown.
 #[derive(Clone, Debug, PartialEq)]
@@ -35,6 +37,16 @@ impl Player {
     /// Returns whether the step is the last, which is drawn on the present.
     pub(crate) fn is_at_end(&self) -> bool {
         self.step + 1 == self.story.steps.len()
+    }
+
+    /// Returns the step at which the story has stopped, as a link has it.
+    pub(crate) fn stop(&self) -> Option<u64> {
+        let step = if self.is_at_end() {
+            LAST_STEP
+        } else {
+            self.step as u64
+        };
+        (!self.is_playing).then_some(step)
     }
 
     /// Returns whether the replicas' answers have reached the coordinator.
@@ -64,7 +76,8 @@ impl Player {
 
 /// Starts to play whenever the story's id or the run changes. While the page `is_paused`, the user steps.
 /// With reduced motion, playing goes straight to the end, and so does any further command, whose effect
-/// only the present shows. Unless it `is_brisk`, each step stays long enough to be read.
+/// only the present shows. Unless it `is_brisk`, each step stays long enough to be read. A story that came
+/// with its run starts where it had `stopped`.
 #[hook]
 pub(crate) fn use_player(
     story: Option<Rc<Story>>,
@@ -72,6 +85,7 @@ pub(crate) fn use_player(
     reduced_motion: bool,
     is_paused: bool,
     is_brisk: bool,
+    stopped: Option<u64>,
 ) -> Option<Player> {
     let (id, sent) = (
         story.as_ref().map(|it| (state.generation, it.id)),
@@ -88,7 +102,10 @@ pub(crate) fn use_player(
     // After an undo, another request can have the same id.
     let (since, step, plays) = match *position {
         Some((of, since, step, plays)) if of == id && since >= began => (since, step, plays),
-        _ => (began, 0, true),
+        _ => match stopped.filter(|_| !state.has_sent) {
+            Some(step) => (began, step.min(LAST_STEP) as usize, false),
+            None => (began, 0, true),
+        },
     };
     let plays = plays && !is_paused;
     let skips = id.is_some() && step != END && (since != sent || plays && reduced_motion);
@@ -138,14 +155,14 @@ pub(crate) fn narration(player: &Player, note: Option<String>, reduced_motion: b
     let back = "Previous step of the request";
     html! {
         <div class="narration" role="group" aria-label="The request, step by step">
-            <button type="button" class="button square" aria-label={back} title={back} aria-disabled={(step == 0).to_string()}
+            <button type="button" class="button square" data-repeats="" aria-label={back} title={back} aria-disabled={(step == 0).to_string()}
                 onclick={player.go.reform(move |_| (step.saturating_sub(1), false))}>{ "‹" }</button>
             <p aria-live="polite">
                 <span class="narration-number">{ format!("{}/{steps}", step + 1) }</span>
                 { " " }{ prose(&player.story.steps[step].text) }
                 { note.map(|note| prose(&format!(" {note}"))) }
             </p>
-            <button type="button" class="button square" aria-label={label} title={label} onclick={player.go.reform(move |_| next)}>{ symbol }</button>
+            <button type="button" class="button square" data-repeats="" aria-label={label} title={label} onclick={player.go.reform(move |_| next)}>{ symbol }</button>
             <button type="button" class="button small skip-story" aria-label="Skip to the result" aria-disabled={(step + 1 == steps).to_string()} onclick={skip}>{ "Skip" }</button>
         </div>
     }

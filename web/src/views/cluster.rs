@@ -51,7 +51,7 @@ use super::keys::KeyPicker;
 use crate::engine::state::{EngineState, Throttled};
 use crate::history::colours;
 use crate::hooks::{use_dispatch, use_engine};
-use crate::request::use_player;
+use crate::request::{Player, use_player};
 use crate::state::{Action, Panel, ViewState};
 use crate::ui::widgets::Tabs;
 
@@ -124,7 +124,13 @@ pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
         view.reduced_motion,
         view.playback.paused,
         !screen.is_guided(),
+        // A test has a story for each of its requests.
+        view.opened_with.told.filter(|_| !view.shows(Panel::Test)),
     );
+    let dispatch = use_dispatch();
+    use_effect_with(player.as_ref().and_then(Player::stop), move |&step| {
+        dispatch.dispatch(Action::Tell(step));
+    });
     let earlier = use_memo((props.throttled(), player.clone()), |(panel, player)| {
         story::state_at(panel, player.as_ref()).map(Rc::new)
     });

@@ -6,15 +6,17 @@ mod preview;
 pub(super) mod status;
 
 use ringlab_sim::internal::engine::protocol::KeySource;
+use serde::{Deserialize, Serialize};
 use yew::prelude::*;
 
 use self::generator::Generator;
 use self::own::OwnKeys;
 use self::preview::Preview;
 use crate::hooks::{use_engine, use_shared};
+use crate::ui::session::use_saved;
 use crate::ui::widgets::Segments;
 
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
 enum Tab {
     Own,
     Sample,
@@ -31,7 +33,7 @@ pub struct Props {
 /// Renders the sources of keys, and the progress and outcome of loading them.
 #[component]
 pub fn KeyPicker(Props { id }: &Props) -> Html {
-    let (shared, engine, tab) = (use_shared(), use_engine(), use_state_eq(|| Tab::Own));
+    let (shared, engine, tab) = (use_shared(), use_engine(), use_saved(id, Tab::Own));
     let generated = match shared.spec.as_ref().map(|spec| &spec.keys) {
         Some(KeySource::Generated(dataset)) => Some(*dataset),
         _ => None,
@@ -46,7 +48,7 @@ pub fn KeyPicker(Props { id }: &Props) -> Html {
     html! {
         <div class="stack keys" {id}>
             <div><Segments<Tab> label="Source" {options} value={*tab} on_change={move |tab| setter.set(tab)} /></div>
-            <div hidden={*tab != Tab::Own}><OwnKeys /></div>
+            <div hidden={*tab != Tab::Own}><OwnKeys id={id.clone()} /></div>
             <div class="stack" hidden={*tab != Tab::Sample}>
                 <p class="muted">{ "50,000 npm packages, with their monthly downloads as requests. A first visit has the top 5,000. From the download-counts package (MIT)." }</p>
                 <div><button class="button" onclick={move |_| engine.load(KeySource::Sample)}>{ "Load sample" }</button></div>

@@ -22,7 +22,7 @@ use yew::prelude::*;
 
 use self::api::Api;
 use self::charts::{Traffic, Transfers};
-use self::form::{Input, submit, use_single_clicks, value_of};
+use self::form::{Input, submit, value_of};
 use self::headline::headline;
 use self::keys::Keys;
 use self::model::Cluster;
@@ -44,7 +44,6 @@ struct ClusterProps {
 pub fn LiveView() -> Html {
     let api = use_state(Api::default);
     let live = use_cluster(&api);
-    use_single_clicks();
     let setter = api.setter();
     let on_token = Callback::from(move |token: String| setter.set(Api::with_token(token.trim())));
     let api = (*api).clone();

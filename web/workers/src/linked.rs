@@ -19,6 +19,52 @@ pub struct LinkedView {
     pub has_details: bool,
     pub is_comparing: bool,
     pub course: Option<Course>,
+    pub selection: Selection,
+}
+
+/// What is open and selected in the Cluster view. Each is an option whose value is a number.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Selection {
+    /// The index of the side panel's tab.
+    pub tab: Option<u64>,
+    /// In thousandths.
+    pub speed: Option<u64>,
+    /// Present if requests hold their messages.
+    pub hold: Option<u64>,
+    /// The id of a held message.
+    pub message: Option<u64>,
+    pub node: Option<u64>,
+    /// The id of the history entry that the ring shows.
+    pub change: Option<u64>,
+    /// The step at which the latest request's story has stopped.
+    pub told: Option<u64>,
+    pub token: Option<u64>,
+    /// The branch that the charts overlay.
+    pub overlay: Option<u64>,
+    /// Present if the user has acted on this run.
+    pub acted: Option<u64>,
+}
+
+impl Selection {
+    /// Removes what is no part of a link. A token may be the hash of a key that the user has only typed.
+    pub const fn remove_private(&mut self) {
+        (self.token, self.overlay, self.acted) = (None, None, None);
+    }
+
+    const fn options(&mut self) -> [(&'static str, &mut Option<u64>); 10] {
+        [
+            ("tab", &mut self.tab),
+            ("speed", &mut self.speed),
+            ("hold", &mut self.hold),
+            ("message", &mut self.message),
+            ("node", &mut self.node),
+            ("change", &mut self.change),
+            ("told", &mut self.told),
+            ("token", &mut self.token),
+            ("overlay", &mut self.overlay),
+            ("acted", &mut self.acted),
+        ]
+    }
 }
 
 /// The part of the course that a run belongs to.
@@ -81,7 +127,12 @@ impl LinkedView {
             is_released: true,
             ..Attempt::new(chapter, String::new())
         });
+        let mut selection = Selection::default();
+        for (name, value) in selection.options() {
+            *value = option(name).and_then(|text| text.parse().ok());
+        }
         Self {
+            selection,
             route: Route::parse(route).unwrap_or_default(),
             has_details: option("simple").is_none(),
             is_comparing: option("compare").is_some(),
@@ -95,6 +146,10 @@ impl fmt::Display for LinkedView {
         let mut options = Vec::new();
         options.extend((!self.has_details).then(|| "simple".to_owned()));
         options.extend(self.is_comparing.then(|| "compare".to_owned()));
+        let mut selection = self.selection;
+        for (name, value) in selection.options() {
+            options.extend(value.map(|value| format!("{name}={value}")));
+        }
         match &self.course {
             Some(Course::Step(position)) => {
                 options.push(format!("step={}", position.place));
@@ -134,6 +189,7 @@ mod tests {
             "learn/quorums?simple",
             "cluster?challenge=zone",
             "cluster?simple&compare&step=ring/3&since=2&guess=1",
+            "cluster?tab=2&speed=10&hold=1&message=4&node=3&change=2&told=5&token=9&overlay=1&acted=1",
             "cluster?task=zone&name=Zoë &simple&name=?",
         ] {
             assert_eq!(LinkedView::parse(text).to_string(), text);

@@ -13,7 +13,6 @@ mod link;
 mod live;
 mod missing_keys;
 mod packing;
-mod parked;
 mod plan;
 mod planner;
 mod reader;
@@ -23,6 +22,7 @@ mod scope;
 mod service;
 pub mod testing;
 mod transcoder;
+mod visits;
 
 use std::rc::Rc;
 

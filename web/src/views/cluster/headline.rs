@@ -11,7 +11,7 @@ use yew::prelude::*;
 use super::cards::has_large_cards;
 use super::faults::can_heal;
 use super::nodes::current::{has_copies, is_planned};
-use super::playback::{Replay, replay};
+use super::playback::{Replay, past_note, replay};
 use super::summary::{balance, change, health};
 use super::{PanelProps, Part, remedies};
 use crate::engine::EngineHandle;
@@ -170,6 +170,7 @@ pub(super) fn needs_attention(state: &EngineState) -> bool {
     error(state).is_some()
         || load_notice(state).is_some()
         || replay(state).is_some()
+        || state.is_rewound()
         || !state.frame.blockers.is_empty()
 }
 
@@ -181,7 +182,9 @@ pub(crate) fn activity(panel: &PanelProps, engine: &EngineHandle) -> Option<Html
     let error = error(state);
     let work = work(panel, engine);
     let notice = load_notice(state);
-    (error.is_some() || notice.is_some() || work.is_some()).then(|| {
+    // Details says so in its timeline.
+    let is_past = state.is_rewound() && !panel.screen.has(Part::Panels);
+    (error.is_some() || notice.is_some() || is_past || work.is_some()).then(|| {
         html! {
             <div class="activity">
                 if let Some(error) = error {
@@ -193,6 +196,7 @@ pub(crate) fn activity(panel: &PanelProps, engine: &EngineHandle) -> Option<Html
                 if let Some(notice) = notice {
                     <Notice tone={Tone::Warn}>{ prose(&notice) }</Notice>
                 }
+                if is_past { <Notice>{ past_note(state, engine) }</Notice> }
                 { work }
             </div>
         }

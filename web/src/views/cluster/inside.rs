@@ -4,6 +4,7 @@ use yew::prelude::*;
 
 use super::PanelProps;
 use crate::mechanisms::{Mechanism, MechanismFigure};
+use crate::ui::session::use_saved;
 use crate::ui::widgets::Select;
 
 /// Returns a menu of the `offered` pictures, whose first entry stands for none, and the chosen one.
@@ -13,13 +14,13 @@ pub(super) fn use_mechanism(
     offered: &[Mechanism],
     first: &'static str,
 ) -> (Html, Option<Html>) {
-    let choice = use_state_eq(|| first);
+    let choice = use_saved(first, String::new());
     let chosen = offered.iter().copied().find(|it| it.title() == *choice);
     let titles = [first]
         .into_iter()
         .chain(offered.iter().map(|it| it.title()));
     let options: Vec<_> = titles.map(|title| (title, title.into())).collect();
-    let menu = html! { <Select<&'static str> label="Picture" {options} value={chosen.map_or(first, Mechanism::title)} on_change={move |title| choice.set(title)} /> };
+    let menu = html! { <Select<&'static str> label="Picture" {options} value={chosen.map_or(first, Mechanism::title)} on_change={move |title: &str| choice.set(title.to_owned())} /> };
     let figure = |mechanism| html! { <MechanismFigure {mechanism} state={panel.state.clone()} selected={panel.view.selected()} /> };
     (menu, chosen.map(figure))
 }

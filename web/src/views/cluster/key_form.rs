@@ -14,6 +14,7 @@ use crate::hooks::{Dispatch, use_dispatch, use_engine};
 use crate::picture::Tally;
 use crate::request::Player;
 use crate::state::{Action, ViewState};
+use crate::ui::session::use_saved;
 use crate::ui::text_field::{TextField, input_value};
 use crate::ui::widgets::Segments;
 use crate::views::field::event_value;
@@ -55,24 +56,17 @@ pub(super) fn KeyForm(Props { panel, player }: &Props) -> Html {
     let (engine, dispatch) = (use_engine(), use_dispatch());
     let lesson = screen.lesson();
     let example = lesson.example;
+    // Each run starts with the example, until the user types.
+    let run = view.run;
     let (key, value) = (
-        use_state_eq(|| AttrValue::from(example[0])),
-        use_state_eq(|| AttrValue::from(example[1])),
+        use_saved("form-key", (0, String::new())),
+        use_saved("form-value", (0, String::new())),
     );
-    let (setters, shown) = (
-        [key.setter(), value.setter()],
-        use_mut_ref(|| (view.replaced_run, example)),
-    );
-    // Each run of the course starts with its example. Text that was typed while the page loaded stays.
-    use_effect_with((view.replaced_run, example), move |&current| {
-        if shown.replace(current) != current {
-            for (setter, text) in setters.iter().zip(example) {
-                setter.set(text.into());
-            }
-        }
-    });
-    let (key_input, value_input, user) =
-        (use_node_ref(), use_node_ref(), use_state_eq(User::default));
+    let text = |(typed_in, text): &(u64, String), example: &str| {
+        AttrValue::from(if *typed_in == run { text } else { example }.to_owned())
+    };
+    let (key_input, value_input) = (use_node_ref(), use_node_ref());
+    let user = use_saved("form-user", User::default());
     let has_users = screen.offers(Feature::Users);
     let sender = if has_users { *user } else { User::default() };
     let holds = view.holds;
@@ -110,20 +104,20 @@ pub(super) fn KeyForm(Props { panel, player }: &Props) -> Html {
             dispatch.dispatch(Action::Type(
                 (!text.is_empty()).then(|| text.clone().into_bytes()),
             ));
-            key_setter.set(text.into());
+            key_setter.set((run, text));
         });
     let on_value = engine
         .on_edit(Subject::Value)
         .reform(move |event: InputEvent| {
-            value_setter.set(event_value(&event).unwrap_or_default().into());
+            value_setter.set((run, event_value(&event).unwrap_or_default()));
         });
     // The first screen keeps the switch back until the user has seen a request.
     let can_hold = screen.is_guided() || holds || !state.frame.user_requests.is_empty();
     let is_suggested = lesson.suggests_put && state.frame.user_keys.is_empty();
     html! {
         <form class="key-form" aria-label="Request" {onsubmit}>
-            <TextField id="own-key" label="Key" value={(*key).clone()} error={state.refusals.reason(&Subject::Key)} oninput={on_key} input={key_input} />
-            <TextField id="own-value" label="Value" value={(*value).clone()} error={state.refusals.reason(&Subject::Value)} oninput={on_value} input={value_input} />
+            <TextField id="own-key" label="Key" value={text(&key, example[0])} error={state.refusals.reason(&Subject::Key)} oninput={on_key} input={key_input} />
+            <TextField id="own-value" label="Value" value={text(&value, example[1])} error={state.refusals.reason(&Subject::Value)} oninput={on_value} input={value_input} />
             <button class={classes!("button", is_suggested.then_some("primary"))} type="submit">{ "Put" }</button>
             <button class="button" type="button" onclick={submit.reform(|_| false)}>{ "Get" }</button>
             <div class="row key-options">
@@ -166,7 +160,9 @@ pub(super) fn tally(
 fn result(state: &EngineState, view: &ViewState, player: Option<&Player>) -> Option<Html> {
     let frame = &state.frame;
     let is_latest = frame.last_action == Some(ActionKind::Request) || held::is_shown(frame);
-    let sent = held::request_in_view(frame, view).filter(|_| is_latest)?;
+    // The requests that prepare a step are not the student's.
+    let is_own = view.position().is_none_or(|it| frame.actions > it.since);
+    let sent = held::request_in_view(frame, view).filter(|_| is_latest && is_own)?;
     let answer = sent
         .answer
         .as_ref()

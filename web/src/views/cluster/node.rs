@@ -28,7 +28,6 @@ use crate::format::text::{plural, reason};
 use crate::hooks::{action, use_dispatch, use_engine};
 use crate::mechanisms::Mechanism;
 use crate::state::{Action, Focus};
-use crate::ui::click::on_single_click;
 use crate::ui::text_field::inline_error;
 use crate::ui::widgets::Slider;
 use crate::views::field::Field;
@@ -163,7 +162,7 @@ fn replace_button(row: &NodeRow, table: &NodeTable, engine: &EngineHandle) -> Ht
         nodes => format!("Replace {nodes} nodes"),
     };
     let (engine, running) = (engine.clone(), (!is_stopped(row)).then_some(row.id));
-    let onclick = on_single_click(move || {
+    let onclick = Callback::from(move |_: MouseEvent| {
         // Only a stopped node can be declared lost.
         if let Some(node) = running {
             engine.send(Fault::Crash(node));

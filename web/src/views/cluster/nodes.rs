@@ -23,12 +23,13 @@ use crate::engine::nodes::{present, row_of};
 use crate::hooks::{use_dispatch, use_engine};
 use crate::state::{Action, Focus, Panel};
 use crate::ui::dom::{focus, has_focus_within};
+use crate::ui::session::use_saved;
 use crate::ui::widgets::Segments;
 
 #[component]
 pub(super) fn Nodes(props: &PanelProps) -> Html {
     let PanelProps { state, view, .. } = props;
-    let columns = use_state_eq(|| Columns::Load);
+    let columns = use_saved("node-columns", Columns::Load);
     let Some(table) = state.nodes.get() else {
         return Html::default();
     };

@@ -5,6 +5,7 @@ use yew::prelude::*;
 use super::PanelProps;
 use crate::mechanisms::{Mechanism, MechanismFigure};
 use crate::request::Player;
+use crate::ui::session::use_saved;
 use crate::ui::widgets::Segments;
 
 const RING: &str = "Ring";
@@ -27,10 +28,14 @@ pub(super) fn use_second_picture(panel: &PanelProps, player: Option<&Player>) ->
         view,
         screen,
     } = panel;
-    let step = (view.replaced_run, view.position().map(|it| it.place));
-    let choice = use_state_eq(|| None);
-    let played = use_state_eq(|| None);
-    let on_repaired = use_callback((state.generation, played.setter()), |at, (run, played)| {
+    let step = (
+        view.run,
+        view.position().map_or(0, |it| it.place.step as u64),
+    );
+    // The step in which the user has chosen, and whether they chose the ring.
+    let choice = use_saved("lesson-picture", None);
+    let played = use_saved("played-repair", None);
+    let on_repaired = use_callback((view.run, played.setter()), |at, (run, played)| {
         played.set(Some((*run, at)));
     });
     let Some(mechanism) = screen.mechanism() else {
@@ -44,12 +49,13 @@ pub(super) fn use_second_picture(panel: &PanelProps, player: Option<&Player>) ->
     // A graph of one version has nothing to show yet.
     let is_blank = mechanism == Mechanism::Versions && state.frame.writes.len() < 2;
     let value = match *choice {
-        Some((chosen_in, chosen)) if chosen_in == step => chosen,
+        Some((chosen_in, true)) if chosen_in == step => RING,
+        Some((chosen_in, false)) if chosen_in == step => title,
         _ if is_travelling || is_blank => RING,
         _ => title,
     };
     let options = vec![(RING, RING.into()), (title, title.into())];
-    let on_change = move |chosen| choice.set(Some((step, chosen)));
+    let on_change = move |chosen| choice.set(Some((step, chosen == RING)));
     let html = html! {
         <>
             <div class="picture-switch"><Segments<&'static str> label="Picture" {options} {value} {on_change} /></div>
@@ -60,7 +66,7 @@ pub(super) fn use_second_picture(panel: &PanelProps, player: Option<&Player>) ->
         </>
     };
     let repair = state.frame.trees.as_ref().and_then(|trees| trees.repair);
-    let is_unplayed = repair.is_some_and(|it| *played != Some((state.generation, it.at)));
+    let is_unplayed = repair.is_some_and(|it| *played != Some((view.run, it.at)));
     SecondPicture {
         html,
         hides_ring: value != RING,

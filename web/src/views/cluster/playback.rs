@@ -11,13 +11,13 @@ use yew::prelude::*;
 
 use super::{FrameProps, PanelProps};
 use crate::engine::EngineHandle;
+use crate::engine::pace::SPEEDS;
 use crate::engine::state::EngineState;
 use crate::format::numbers::{clock, ratio};
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
 use crate::state::Action;
 use crate::ui::widgets::{Progress, Select, Tone};
 
-const SPEEDS: [f64; 7] = [0.001, 0.01, 0.1, 1.0, 4.0, 15.0, 60.0];
 /// The number of steps along the timeline.
 const TICKS: u64 = 1_000;
 /// The simulated time after its last action from which a replay offers to stop there.
@@ -71,7 +71,7 @@ fn Transport(props: &PanelProps) -> Html {
     html! {
         <>
             { play_button(playback.paused, &dispatch) }
-            <button class="button" title="Run to the next message or timer" onclick={step}>{ "Step" }</button>
+            <button class="button" title="Run to the next message or timer" data-repeats="" onclick={step}>{ "Step" }</button>
             <Select<f64>
                 label="Speed"
                 options={SPEEDS.map(|speed| (speed, format!("{speed}×").into())).to_vec()}
@@ -127,12 +127,19 @@ fn Scrubber(PanelProps { state, .. }: &PanelProps) -> Html {
                     />
                 </div>
             } else if state.now < end {
-                <p class="scrubber-note">
-                    { "You are in the past. Any action starts a branch. " }
-                    <button class="link" onclick={engine.on_click(Control::Seek(end))}>{ "Go to latest" }</button>
-                </p>
+                <p class="scrubber-note">{ past_note(state, &engine) }</p>
             }
         </div>
+    }
+}
+
+/// Says that the run has been rewound, and offers to go to its end.
+pub(super) fn past_note(state: &EngineState, engine: &EngineHandle) -> Html {
+    html! {
+        <>
+            { "You are in the past. Any action starts a branch. " }
+            <button class="link" onclick={engine.on_click(Control::Seek(state.frame.end))}>{ "Go to latest" }</button>
+        </>
     }
 }
 
@@ -188,18 +195,26 @@ fn mark(marker: &Marker, end: Instant) -> Html {
 
 /// Renders the choice of the current branch, and of another to overlay on the charts.
 #[component]
-fn Branches(PanelProps { state, .. }: &PanelProps) -> Html {
-    let engine = use_engine();
+fn Branches(PanelProps { state, view, .. }: &PanelProps) -> Html {
+    let (engine, dispatch) = (use_engine(), use_dispatch());
     let (current, branches) = (state.frame.branch, &state.frame.branches);
     let others = || branches.iter().filter(|branch| branch.id != current);
-    let chosen = use_state_eq(|| None);
-    // Leaving a branch overlays it, since comparing the two is the reason to branch.
-    let setter = chosen.setter();
-    use_effect_with(current, move |&left| move || setter.set(Some(left)));
-    let overlay = chosen.filter(|&id| others().any(|branch| branch.id == id));
-    use_effect_with((engine.clone(), overlay), |(engine, overlay)| {
-        engine.set_overlay(*overlay)
+    let choose = use_callback(dispatch, |branch, dispatch| {
+        dispatch.dispatch(Action::Overlay(branch))
     });
+    // Leaving a branch overlays it, since comparing the two is the reason to branch. No branch has id 0.
+    let (shown, on_leave) = (use_mut_ref(|| (0, 0)), choose.clone());
+    use_effect_with((state.generation, current), move |&(run, branch)| {
+        let (earlier_run, left) = shown.replace((run, branch));
+        if earlier_run == run && left != 0 {
+            on_leave.emit(Some(left));
+        }
+    });
+    let overlay = (view.overlay).filter(|&id| others().any(|branch| branch.id == id));
+    use_effect_with(
+        (engine.clone(), overlay, state.generation),
+        |(engine, overlay, _)| engine.set_overlay(*overlay),
+    );
     if branches.len() < 2 {
         return Html::default();
     }
@@ -218,7 +233,7 @@ fn Branches(PanelProps { state, .. }: &PanelProps) -> Html {
                 label="Overlay on the charts"
                 options={overlays}
                 value={overlay}
-                on_change={move |branch| chosen.set(branch)}
+                on_change={choose}
             />
         </>
     }

@@ -8,6 +8,7 @@ mod wrong_read;
 
 use ringlab_core::ring::hash::token;
 use ringlab_sim::internal::engine::protocol::{Request as ClientRequest, Subject, User};
+use serde::{Deserialize, Serialize};
 use yew::prelude::*;
 
 use self::trace::TraceView;
@@ -20,6 +21,7 @@ use crate::format::text::user_name;
 use crate::hooks::{use_dispatch, use_engine};
 use crate::mechanisms::Mechanism;
 use crate::state::Action;
+use crate::ui::session::use_saved;
 use crate::ui::text_field::{TextField, input_value};
 use crate::ui::widgets::Segments;
 use crate::views::field::event_value;
@@ -29,7 +31,7 @@ pub const KEY_FIELD: &str = "request-key";
 /// The sample's most requested key.
 const EXAMPLE_KEY: &str = "semver";
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Operation {
     Get,
     Put,
@@ -54,9 +56,12 @@ pub(super) fn users() -> Vec<(User, AttrValue)> {
 #[component]
 pub(super) fn Request(props: &PanelProps) -> Html {
     let (engine, dispatch) = (use_engine(), use_dispatch());
-    let (operation, user) = (use_state_eq(|| Operation::Get), use_state_eq(User::default));
-    let key = use_state_eq(|| AttrValue::from(EXAMPLE_KEY));
-    let value = use_state_eq(AttrValue::default);
+    let (operation, user) = (
+        use_saved("request-operation", Operation::Get),
+        use_saved("request-user", User::default()),
+    );
+    let key = use_saved(KEY_FIELD, EXAMPLE_KEY.to_owned());
+    let value = use_saved("request-value", String::new());
     let (chosen, sender, holds) = (*operation, *user, props.view.holds);
     let (key_input, value_input) = (use_node_ref(), use_node_ref());
     let inputs = (key_input.clone(), value_input.clone());
@@ -70,13 +75,13 @@ pub(super) fn Request(props: &PanelProps) -> Html {
     let field = |id: &'static str,
                  label: &'static str,
                  subject,
-                 text: UseStateHandle<AttrValue>,
+                 text: UseStateHandle<String>,
                  input: NodeRef| {
         let (value, error) = ((*text).clone(), props.state.refusals.reason(&subject));
         let oninput = engine.on_edit(subject).reform(move |event: InputEvent| {
-            text.set(event_value(&event).unwrap_or_default().into());
+            text.set(event_value(&event).unwrap_or_default());
         });
-        html! { <TextField {id} class="inline grow" {label} {value} {error} {oninput} {input} /> }
+        html! { <TextField {id} class="inline grow" {label} value={AttrValue::from(value)} {error} {oninput} {input} /> }
     };
     let operations = vec![
         (Operation::Get, "Get".into()),

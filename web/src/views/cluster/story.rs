@@ -52,7 +52,7 @@ pub(crate) fn current(panel: &PanelProps) -> Option<Story> {
     let is_in_view =
         !screen.has(Part::Panels) || view.shows(Panel::Request) && view.explained.is_none();
     // The user plays a held request, and the course sets its steps up with others.
-    let is_told = !super::held::is_shown(frame) && (state.has_acted || !screen.is_guided());
+    let is_told = !super::held::is_shown(frame) && (view.has_acted(state) || !screen.is_guided());
     // Without Details, the text about a selected key takes the place of the steps.
     let is_hidden =
         !view.focus.shows(trace.token) || !screen.has(Part::Inspector) && view.focus != Focus::Ring;
@@ -69,6 +69,9 @@ pub(crate) fn current(panel: &PanelProps) -> Option<Story> {
     if let Some(reply) = story.reply.filter(|_| keeps_own_write(frame, trace)) {
         story.steps[reply].text +=
             " Even the writer’s previous put stays, until a get has shown the unread sibling.";
+    }
+    if let Some(reply) = story.reply.filter(|_| is_placeholder(state, trace)) {
+        story.steps[reply].text += " Until you put one, a key’s value is just its request count.";
     }
     let copies = frame.followed.iter().flat_map(|key| &key.replicas);
     let serving = Vec::from_iter(
@@ -89,6 +92,15 @@ pub(crate) fn current(panel: &PanelProps) -> Option<Story> {
     story.steps.last_mut()?.text += &news;
     story.is_outdated = true;
     Some(story)
+}
+
+/// Returns whether a get has found the value that its key was loaded with.
+fn is_placeholder(state: &EngineState, trace: &Trace) -> bool {
+    let (frame, key) = (&state.frame, trace.request.key());
+    let is_number = |value: &Vec<u8>| !value.is_empty() && value.iter().all(u8::is_ascii_digit);
+    matches!(&trace.answer, Some(Answer::Values(values)) if values.len() == 1 && is_number(&values[0]))
+        && frame.writes.iter().all(|write| write.user.is_none())
+        && frame.user_keys.iter().all(|it| it.key != key)
 }
 
 /// Returns whether a write has become the sibling of its own user's previous one, and of another.

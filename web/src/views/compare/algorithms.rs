@@ -5,6 +5,8 @@ mod tests;
 
 use yew::prelude::*;
 
+use crate::ui::session::use_saved;
+
 const RUST: &str = include_str!("example.rs.txt");
 const JAVASCRIPT: &str = include_str!("example.js.txt");
 
@@ -73,7 +75,7 @@ pub(super) struct Props {
 
 #[component]
 pub(super) fn Algorithms(props: &Props) -> Html {
-    let choice = use_state_eq(|| None::<String>);
+    let choice = use_saved("algorithm", None::<String>);
     let is_listed = |name: &&String| props.names.contains(name);
     let chosen = choice.iter().chain(&props.recommended).find(is_listed);
     let Some(chosen) = chosen.or(props.names.first()) else {

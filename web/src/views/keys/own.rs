@@ -4,14 +4,17 @@ use ringlab_sim::internal::engine::protocol::KeySource;
 use web_sys::{File, HtmlTextAreaElement};
 use yew::prelude::*;
 
+use super::Props;
 use crate::format::numbers::count;
 use crate::hooks::use_engine;
+use crate::ui::session::use_saved_text;
 use crate::ui::widgets::{FileButton, Notice};
 use crate::wire::keys::PASTED;
 
 #[component]
-pub(super) fn OwnKeys() -> Html {
+pub(super) fn OwnKeys(Props { id }: &Props) -> Html {
     let (engine, area) = (use_engine(), use_node_ref());
+    let keep = use_saved_text(format!("{id}-pasted"), &area);
     // A line that may be one key or several.
     let doubtful = use_state_eq(|| None::<String>);
     let load_words = {
@@ -58,7 +61,7 @@ pub(super) fn OwnKeys() -> Html {
     });
     html! {
         <div class="stack">
-            <textarea ref={area} class="input pasted" rows="3" spellcheck="false" aria-label="Keys to load" oninput={move |_| doubtful.set(None)}
+            <textarea ref={area} class="input pasted" rows="3" spellcheck="false" aria-label="Keys to load" oninput={keep.reform(move |event| { doubtful.set(None); event })}
                 placeholder="Paste keys or drop a file: lines, CSV, JSON, an access log or redis-cli output." />
             <div class="row">
                 <button class="button" onclick={on_paste}>{ "Load pasted keys" }</button>

@@ -1,11 +1,8 @@
-//! Form fields, guards against double clicks, and the state of a request that the user started.
+//! Form fields, a guard against double taps, and the state of a request that the user started.
 
-use gloo::events::{EventListener, EventListenerOptions, EventListenerPhase};
 use gloo::timers::callback::Timeout;
-use gloo::utils::window;
-use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
-use web_sys::{Element, HtmlInputElement};
+use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use super::api::{Api, Error};
@@ -13,8 +10,6 @@ use crate::format::text::reason;
 use crate::ui::dom::reveal;
 use crate::ui::widgets::{Notice, Tone};
 
-/// The controls that ignore all but the first click of a series.
-const CONTROLS: &str = ".live :is(button, .switch)";
 /// The longest pause within a double tap.
 const DOUBLE_TAP_MS: u32 = 500;
 
@@ -59,28 +54,6 @@ pub(super) fn submit(action: impl Fn() + 'static) -> Callback<SubmitEvent> {
         event.prevent_default();
         action();
     })
-}
-
-/// Makes a double click count once in the whole view. Its first click can put another button under
-/// the pointer.
-#[hook]
-pub(super) fn use_single_clicks() {
-    use_effect_with((), |()| {
-        // This runs before Yew's listeners.
-        let options = EventListenerOptions {
-            phase: EventListenerPhase::Capture,
-            passive: false,
-        };
-        let listener = EventListener::new_with_options(&window(), "click", options, |event| {
-            let target = event.target_dyn_into::<Element>();
-            let is_control = target.is_some_and(|it| matches!(it.closest(CONTROLS), Ok(Some(_))));
-            if is_control && event.unchecked_ref::<MouseEvent>().detail() > 1 {
-                event.prevent_default();
-                event.stop_propagation();
-            }
-        });
-        move || drop(listener)
-    });
 }
 
 #[derive(PartialEq, Properties)]

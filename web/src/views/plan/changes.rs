@@ -11,6 +11,7 @@ use super::planner::{Status, use_planner};
 use super::{IdProps, results_id};
 use crate::format::numbers::count;
 use crate::format::text::reason;
+use crate::ui::session::use_saved;
 use crate::ui::text_field::input_value;
 use crate::ui::widgets::{Card, Notice, Table, Tone};
 use crate::views::field::{Field, event_value};
@@ -26,7 +27,7 @@ pub(super) fn ChangesCard(IdProps { id }: &IdProps) -> Html {
     let (draft, results, typed) = (
         use_draft(),
         use_planner().results,
-        use_state_eq(String::new),
+        use_saved(&format!("{id}-added"), String::new()),
     );
     let changes = &draft.inputs.changes;
     let (input, suggested) = (use_node_ref(), results.outline.next_node.clone());
@@ -42,15 +43,11 @@ pub(super) fn ChangesCard(IdProps { id }: &IdProps) -> Html {
         counter.set(additions + 1);
         DraftAction::Stage(vec![Staged::Add(node.unwrap_or(&suggested).to_owned())])
     });
-    // The second click of a double click would find the field empty, and add the suggested node.
-    let onclick = |event: MouseEvent| {
-        if event.detail() > 1 {
-            event.prevent_default();
-        }
-    };
     let clear = html! {
         if !changes.is_empty() {
             <button class="link" onclick={on(&draft, |_| DraftAction::ClearChanges)}>{ "Clear all" }</button>
+        } else if !draft.cleared.is_empty() {
+            <button class="link" onclick={on(&draft, |_| DraftAction::RestoreChanges)}>{ "Restore the changes" }</button>
         }
     };
     html! {
@@ -58,7 +55,7 @@ pub(super) fn ChangesCard(IdProps { id }: &IdProps) -> Html {
             <form class="plan-add" {onsubmit}>
                 <input ref={input} class="input" aria-label="Node to add" spellcheck="false" placeholder={results.outline.next_node.clone()}
                     value={(*typed).clone()} oninput={store(&typed)} />
-                <button class="button primary" {disabled} {onclick}>{ format!("Add {}", results.outline.terms.node) }</button>
+                <button class="button primary" {disabled}>{ format!("Add {}", results.outline.terms.node) }</button>
             </form>
             if !changes.is_empty() {
                 <ul class="plan-staged" aria-label="Staged changes">
@@ -116,7 +113,10 @@ struct NodesProps {
 
 #[component]
 fn Nodes(NodesProps { id, outline }: &NodesProps) -> Html {
-    let (draft, filter) = (use_draft(), use_state_eq(String::new));
+    let (draft, filter) = (
+        use_draft(),
+        use_saved(&format!("{id}-filter"), String::new()),
+    );
     // A Kafka topic lists its brokers, since nothing can be done to a partition.
     let (listed, noun) = if outline.brokers.is_empty() {
         (&outline.nodes, &outline.terms.node)

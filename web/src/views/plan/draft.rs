@@ -2,40 +2,76 @@
 
 use std::rc::Rc;
 
+use serde::{Deserialize, Serialize};
 use yew::prelude::*;
 
 use crate::ui::session;
 use crate::wire::plan::{Assumptions, Config, Inputs, Question, Staged};
 
-const SESSION_KEY: &str = "ringlab-plan";
+/// The most replaced inputs that can be restored.
+const REPLACED_MAX: usize = 10;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Draft {
     pub inputs: Rc<Inputs>,
     /// The open tab of the Plan view.
     pub tab: Question,
-    /// The user's own inputs, if another topology has replaced them.
-    pub replaced: Option<Rc<Inputs>>,
+    /// The user's own inputs that other topologies have replaced. The latest is last.
+    pub replaced: Vec<Rc<Inputs>>,
+    /// The changes that were last cleared.
+    pub cleared: Vec<Staged>,
 }
+
+/// A draft as the tab keeps it: a JSON array, of which releases up to 2.0.0 wrote the first three items.
+#[derive(Default, Serialize, Deserialize)]
+struct SavedDraft(
+    Rc<Inputs>,
+    Question,
+    /// The inputs that were replaced last.
+    Option<Rc<Inputs>>,
+    /// The ones before them.
+    #[serde(default)]
+    Vec<Rc<Inputs>>,
+    #[serde(default)] Vec<Staged>,
+);
 
 impl Draft {
     /// Returns the draft that this tab had before it was reloaded, or an empty one.
     pub(super) fn load() -> Self {
-        let (inputs, tab, replaced): (Inputs, _, Option<Inputs>) =
-            session::load(SESSION_KEY).unwrap_or_default();
-        Self {
-            inputs: Rc::new(inputs),
-            tab,
-            replaced: replaced.map(Rc::new),
-        }
+        Self::from_json(&session::get(session::PLAN).unwrap_or_default())
     }
 
     pub(super) fn save(&self) {
-        session::save(
-            SESSION_KEY,
-            &(&*self.inputs, self.tab, self.replaced.as_deref()),
-        );
+        session::set(session::PLAN, self.to_json().as_deref());
     }
+
+    fn from_json(json: &str) -> Self {
+        let SavedDraft(inputs, tab, last, mut replaced, cleared) =
+            serde_json::from_str(json).unwrap_or_default();
+        replaced.extend(last);
+        Self {
+            inputs,
+            tab,
+            replaced,
+            cleared,
+        }
+    }
+
+    fn to_json(&self) -> Option<String> {
+        let Self {
+            inputs,
+            tab,
+            mut replaced,
+            cleared,
+        } = self.clone();
+        let last = replaced.pop();
+        serde_json::to_string(&SavedDraft(inputs, tab, last, replaced, cleared)).ok()
+    }
+}
+
+/// Returns whether replacing `inputs` would discard something that the user has entered.
+fn is_own(inputs: &Inputs) -> bool {
+    super::examples::find(&inputs.config.text).is_none() || !inputs.changes.is_empty()
 }
 
 #[derive(Clone)]
@@ -51,6 +87,8 @@ pub(crate) enum DraftAction {
     /// Rewrites or drops the change at this index.
     Amend(usize, Option<Staged>),
     ClearChanges,
+    /// Takes that back.
+    RestoreChanges,
     Assume(Assumptions),
     Show(Question),
 }
@@ -63,9 +101,9 @@ impl Reducible for Draft {
         let inputs = Rc::make_mut(&mut draft.inputs);
         match action {
             DraftAction::Open(text) => {
-                if super::examples::find(&inputs.config.text).is_none() {
-                    draft.replaced = Some(self.inputs.clone());
-                }
+                draft
+                    .replaced
+                    .extend(is_own(inputs).then(|| self.inputs.clone()));
                 inputs.config = Config {
                     algorithm: super::examples::partitioner(&text),
                     has_defaults: super::examples::find(&text).is_some_and(|index| index > 0),
@@ -76,11 +114,19 @@ impl Reducible for Draft {
             }
             DraftAction::Adopt(shared, tab) => {
                 if *inputs != Inputs::default() && *inputs != *shared {
-                    draft.replaced = Some(self.inputs.clone());
+                    draft.replaced.push(self.inputs.clone());
                 }
                 (*inputs, draft.tab) = (*shared, tab);
             }
-            DraftAction::Restore => draft.inputs = draft.replaced.take().unwrap_or(draft.inputs),
+            DraftAction::Restore => {
+                if let Some(restored) = draft.replaced.pop() {
+                    // What gives way can be restored in its turn.
+                    if is_own(inputs) {
+                        draft.replaced.insert(0, self.inputs.clone());
+                    }
+                    draft.inputs = restored;
+                }
+            }
             DraftAction::Configure(mut config) => {
                 if config.text != inputs.config.text {
                     config.has_defaults = false;
@@ -96,9 +142,16 @@ impl Reducible for Draft {
                 .for_each(|change| stage(&mut inputs.changes, change)),
             DraftAction::Amend(index, _) if index >= inputs.changes.len() => {}
             DraftAction::Amend(index, change) => drop(inputs.changes.splice(index..=index, change)),
-            DraftAction::ClearChanges => inputs.changes.clear(),
+            DraftAction::ClearChanges => draft.cleared = std::mem::take(&mut inputs.changes),
+            DraftAction::RestoreChanges => inputs.changes.append(&mut draft.cleared),
             DraftAction::Assume(assumptions) => inputs.assumptions = assumptions,
             DraftAction::Show(tab) => draft.tab = tab,
+        }
+        if draft.inputs.config.text != self.inputs.config.text {
+            draft.cleared.clear();
+        }
+        if draft.replaced.len() > REPLACED_MAX {
+            draft.replaced.remove(0);
         }
         Rc::new(draft)
     }
@@ -137,4 +190,36 @@ pub(super) fn on<T>(
 ) -> Callback<T> {
     let draft = draft.dispatcher();
     Callback::from(move |value| draft.dispatch(action(value)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn replaced_topologies_and_cleared_changes_come_back_after_a_reload() {
+        let open = |text: &str| DraftAction::Open(text.to_owned());
+        let stage = DraftAction::Stage(vec![Staged::Add("d".to_owned())]);
+        let actions = [
+            open("a"),
+            open("b"),
+            open("c"),
+            stage,
+            DraftAction::ClearChanges,
+        ];
+        let draft = actions
+            .into_iter()
+            .fold(Rc::<Draft>::default(), Draft::reduce);
+        let mut draft = Rc::new(Draft::from_json(&draft.to_json().unwrap()));
+        draft = draft.reduce(DraftAction::RestoreChanges);
+        for (text, changes) in [("b", 0), ("a", 0), ("c", 1)] {
+            draft = draft.reduce(DraftAction::Restore);
+            let Inputs {
+                config,
+                changes: staged,
+                ..
+            } = &*draft.inputs;
+            assert_eq!((&*config.text, staged.len()), (text, changes));
+        }
+    }
 }

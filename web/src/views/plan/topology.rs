@@ -68,7 +68,7 @@ pub(super) fn TopologyCard(IdProps { id }: &IdProps) -> Html {
                         { "Simulate these nodes" }
                     </button>
                 }
-                if draft.replaced.is_some() {
+                if !draft.replaced.is_empty() {
                     <button class="link" onclick={on(&draft, |_| DraftAction::Restore)}>{ "Restore my topology" }</button>
                 }
             </div>

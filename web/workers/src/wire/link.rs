@@ -16,37 +16,60 @@ impl Channel for LinkChannel {
 
 #[derive(Serialize, Deserialize)]
 pub enum LinkRequest {
-    /// Opens a URL fragment, or the default cluster if it is empty.
+    /// Opens the run that a history entry last showed. A new entry gets that of its URL fragment, or the
+    /// default cluster if that is empty.
     Open {
         fragment: String,
-        /// The view of the run that is being left, if there is one.
-        leaving: Option<String>,
+        entry: u64,
+        /// How the run that is being left was shown, if there is one.
+        leaving: Option<Shown>,
         /// The name for a challenge that has none.
         student: String,
-        /// Empty unless the tab returns to a run of its own.
         kept: Kept,
     },
-    /// Encodes the run so far, for the address bar.
-    Encode { view: String, paused: bool },
+    /// Encodes the run of this generation, for the address bar and the tab. Another run gets no reply.
+    Save {
+        number: u32,
+        generation: u32,
+        entry: u64,
+        shown: Shown,
+    },
     /// Encodes a plan, for the address bar. An invalid topology gets no reply.
     EncodePlan(Box<SharedPlan>),
     /// Encodes the run and the plan, for the clipboard.
     Share {
         /// Whether the user asked for their keys to be in the link.
         has_keys: bool,
-        view: String,
-        paused: bool,
+        shown: Shown,
         plan: Option<Box<SharedPlan>>,
     },
 }
 
-/// What a tab has kept beside the fragment that it returns to.
-#[derive(Default, Serialize, Deserialize)]
+/// How the page shows a run.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Shown {
+    /// A [`LinkedView`](crate::linked::LinkedView).
+    pub view: String,
+    pub paused: bool,
+}
+
+/// Where a run was found.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Source {
+    Link,
+    /// A file, which has no history entry yet.
+    File,
+    /// The history entry had shown it before.
+    Visit,
+}
+
+/// What a tab has kept.
+#[derive(Serialize, Deserialize)]
 pub struct Kept {
-    /// The last [`LinkReply::Keep`].
+    /// The last [`Saved::keys`].
     pub keys: Option<String>,
-    /// The timeline that was [encoded](LinkReply::Encoded) with the fragment.
-    pub timeline: Option<String>,
+    /// The last [`Saved::runs`], if the page has just been loaded.
+    pub runs: Option<String>,
     /// The time that the run had reached since.
     pub at: Option<Instant>,
     /// The prefix of the plan that the tab still has as it was typed.
@@ -57,8 +80,8 @@ pub struct Kept {
 pub enum LinkReply {
     /// The link is valid, and its keys are loading.
     Accepted {
-        view: String,
-        paused: bool,
+        shown: Shown,
+        source: Source,
         /// The link's plan, unless the tab has kept it.
         plan: Option<Box<SharedPlan>>,
         /// The part of the fragment before the run. It is empty without a plan.
@@ -69,11 +92,11 @@ pub enum LinkReply {
     /// The link's keys are not loaded, or with `None` are no longer waited for.
     KeysMissing(Option<WantedKeys>),
     /// The link is invalid. `kept` says whether a cluster was already open.
-    Rejected { reason: String, kept: bool },
-    /// The user's keys, for the tab to keep across a reload. Empty if they are too many.
-    Keep(String),
-    /// The fragment for the address bar, or why the run does not fit in one.
-    Encoded(Result<EncodedRun, String>),
+    Rejected {
+        reason: String,
+        kept: bool,
+    },
+    Saved(Saved),
     /// What a plan puts before the run in the address bar, or why it does not fit.
     PlanEncoded(Result<String, String>),
     /// The fragment for the clipboard, or why there is none.
@@ -81,10 +104,16 @@ pub enum LinkReply {
 }
 
 #[derive(Serialize, Deserialize)]
-pub struct EncodedRun {
-    pub fragment: String,
-    /// The other branches and the later actions, if there are any, for the tab to keep.
-    pub timeline: Option<String>,
+pub struct Saved {
+    /// The number of the request.
+    pub number: u32,
+    pub entry: u64,
+    /// The fragment for the address bar, or why the run does not fit in one.
+    pub fragment: Result<String, String>,
+    /// This run with all its branches, and the runs that were left.
+    pub runs: String,
+    /// The user's keys, if they are new. Empty if they are too many.
+    pub keys: Option<String>,
 }
 
 /// The user's keys that a link needs.

@@ -1,4 +1,4 @@
-//! Opens and creates links.
+//! Opens and creates links, and saves the runs for the tab.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -14,13 +14,16 @@ use web_sys::File;
 use super::course::{for_student, named};
 use super::plan;
 use super::planner::ToPlanner;
-use super::saved_run::{SavedRun, pack_timeline, unpack_timeline};
 use super::service::Service;
 use super::state::WorkerState;
+use super::visits::{Visit, Visits};
 use crate::curriculum::address::Address;
+use crate::linked::LinkedView;
 use crate::setup::{NEW, first_visit};
 use crate::wire::keys::own_keys;
-use crate::wire::link::{EncodedRun, Kept, LinkChannel, LinkReply, LinkRequest, SharedPlan};
+use crate::wire::link::{
+    Kept, LinkChannel, LinkReply, LinkRequest, Saved, SharedPlan, Shown, Source,
+};
 
 #[derive(Default)]
 pub(super) struct Links {
@@ -29,16 +32,26 @@ pub(super) struct Links {
 }
 
 impl Links {
-    /// Has the tab keep the user's keys, if they are new: their packed form, a space and their name.
-    fn keep_keys(&self, worker: &WorkerState) -> Option<()> {
+    /// Returns the user's keys for the tab to keep, if they are new: their packed form, a space and their name.
+    fn new_keys(&self, worker: &WorkerState) -> Option<String> {
         let source = worker.with_lab(|lab| lab.engine().key_source().clone())?;
         let ((label, _), keys) = own_keys(&source).zip(worker.keys())?;
-        if self.kept.replace(Arc::downgrade(&keys)).as_ptr() != Arc::as_ptr(&keys) {
-            let text = pack(&keys).map(|packed| format!("{packed} {label}"));
-            Self::reply(&LinkReply::Keep(text.unwrap_or_default()));
-        }
-        Some(())
+        let is_new = self.kept.replace(Arc::downgrade(&keys)).as_ptr() != Arc::as_ptr(&keys);
+        is_new.then(|| pack(&keys).map_or_default(|packed| format!("{packed} {label}")))
     }
+}
+
+/// Encodes a link without what only this tab should know about its screen.
+fn encode(
+    mut link: Link,
+    Shown { view, paused }: Shown,
+    keys: Option<String>,
+) -> Result<String, String> {
+    let mut view = LinkedView::parse(&view);
+    view.selection.remove_private();
+    (link.view, link.paused, link.keys) = (view.to_string(), paused, keys);
+    link.key_identity.take_if(|_| link.keys.is_some());
+    link.to_fragment().map_err(|error| error.to_string())
 }
 
 /// Gives the worker the keys that the tab kept, if `link` needs keys that the worker lacks.
@@ -55,41 +68,42 @@ impl Service for Links {
     type Channel = LinkChannel;
 
     fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, request: LinkRequest) {
-        let encode = |mut link: Link, view, paused, has_keys: bool| {
-            (link.view, link.paused) = (view, paused);
-            link.keys = worker
-                .keys()
-                .filter(|_| has_keys)
-                .and_then(|keys| pack(&keys));
-            link.key_identity.take_if(|_| link.keys.is_some());
-            link.to_fragment().map_err(|error| error.to_string())
-        };
         match request {
-            LinkRequest::Open { fragment, .. } if fragment.is_empty() => {
-                worker.load_and_open(first_visit().0.into());
-            }
             LinkRequest::Open {
                 fragment,
+                entry,
                 leaving,
                 student,
                 kept,
             } => {
-                worker.starts_over.set(fragment == NEW);
-                if let Some(view) = leaving {
-                    worker.park(&view);
+                if let Some(runs) = &kept.runs {
+                    worker.visits.replace(Visits::restore(runs));
                 }
-                if let Err(error) = open_fragment(worker, &fragment, student, kept) {
+                if let Some(shown) = leaving {
+                    worker.shown.borrow_mut().1 = shown;
+                    worker.leave();
+                }
+                worker.shown.borrow_mut().0 = entry;
+                if let Err(error) = open_entry(worker, entry, &fragment, student, kept) {
                     reject(worker, error.to_string());
                 }
             }
-            LinkRequest::Encode { view, paused } => {
-                if let Some(SavedRun { link, timeline }) = worker.run() {
-                    self.keep_keys(worker);
-                    let fragment = encode(link, view, paused, worker.has_linked_keys());
-                    Self::reply(&LinkReply::Encoded(fragment.map(|fragment| EncodedRun {
-                        fragment,
-                        timeline: timeline.as_ref().map(pack_timeline),
-                    })));
+            LinkRequest::Save { generation, .. } if !worker.is_showing(generation) => {}
+            LinkRequest::Save {
+                number,
+                entry,
+                shown,
+                ..
+            } => {
+                worker.shown.replace((entry, shown.clone()));
+                if let Some(visit) = worker.visit() {
+                    Self::reply(&LinkReply::Saved(Saved {
+                        number,
+                        entry,
+                        runs: worker.visits.borrow().save(&visit),
+                        keys: self.new_keys(worker),
+                        fragment: encode(visit.run.link, shown, visit.linked_keys),
+                    }));
                 }
             }
             LinkRequest::EncodePlan(plan) => {
@@ -99,13 +113,11 @@ impl Service for Links {
             }
             LinkRequest::Share {
                 has_keys,
-                view,
-                paused,
+                shown,
                 plan,
             } => {
-                let run = worker
-                    .link()
-                    .map(|link| encode(link, view, paused, has_keys));
+                let keys = worker.keys().filter(|_| has_keys).and_then(|it| pack(&it));
+                let run = worker.link().map(|link| encode(link, shown, keys));
                 match (run, plan.zip(worker.spec())) {
                     (Some(Ok(run)), Some((plan, spec))) => worker
                         .planner
@@ -118,33 +130,48 @@ impl Service for Links {
     }
 }
 
-fn open_fragment(
+/// Opens the run that the tab last showed in a history entry, or else that of the entry's `fragment`.
+fn open_entry(
     worker: &Rc<WorkerState>,
+    entry: u64,
     fragment: &str,
     student: String,
     kept: Kept,
 ) -> Result<(), LinkError> {
-    let parked = worker.parked.borrow().find(fragment);
-    let (mut run, plan) = match parked {
-        Some(run) => (run, None),
-        None => {
+    let mut visits = worker.visits.borrow_mut();
+    let (left, is_timeline_lost) = (visits.take(entry), visits.has_lost(entry));
+    let found = visits.find(fragment);
+    drop(visits);
+    worker.starts_over.set(left.is_none() && fragment == NEW);
+    let (mut visit, source, plan) = match (left, found) {
+        // The address may lag behind the visit, or still be that of a link that was refused.
+        (Some(visit), _) => {
+            let plan = plan::link::decode(fragment).ok().and_then(|(plan, _)| plan);
+            (visit, Source::Visit, plan)
+        }
+        (None, Some(visit)) => (visit, Source::Link, None),
+        (None, None) if fragment.is_empty() => {
+            worker.load_and_open(Visit::new(first_visit().0));
+            return Ok(());
+        }
+        (None, None) => {
             let (link, plan) = decode(fragment)?;
-            let timeline = kept.timeline.as_deref().and_then(unpack_timeline);
-            (SavedRun { link, timeline }, plan)
+            (Visit::new(link), Source::Link, plan)
         }
     };
     // The time may be later than actions that only the timeline holds.
-    let is_timeline_lost = kept.timeline.is_some() && run.timeline.is_none();
-    if !is_timeline_lost {
-        run.link.at = run.link.at.max(kept.at.unwrap_or_default());
+    if let Some(at) = kept.at.filter(|_| !is_timeline_lost) {
+        visit.run.link.at = visit.run.link.at.max(at);
     }
     if let Some(keys) = &kept.keys {
-        restore_keys(worker, keys, &run.link);
+        restore_keys(worker, keys, &visit.run.link);
     }
-    run.link = for_student(run.link, student);
+    if source != Source::Visit {
+        visit.run.link = for_student(visit.run.link, student);
+    }
     let prefix = plan::link::prefix_of(fragment);
     let plan = plan.filter(|_| kept.plan_prefix.as_deref() != Some(prefix));
-    open(worker, run, plan, prefix);
+    open(worker, visit, source, plan, prefix);
     if is_timeline_lost {
         Links::reply(&LinkReply::TimelineLost);
     }
@@ -169,7 +196,10 @@ pub(super) fn open_file(worker: &Rc<WorkerState>, file: File) {
             .ok()
             .and_then(|text| text.as_string());
         match text.as_deref().map(Link::from_file) {
-            Some(Ok(link)) => open(&worker, link.into(), None, ""),
+            Some(Ok(link)) => {
+                worker.leave();
+                open(&worker, Visit::new(link), Source::File, None, "");
+            }
             Some(Err(LinkError::Broken)) => reject(
                 &worker,
                 format!("the file {} is incomplete or has been changed", file.name()),
@@ -191,21 +221,33 @@ pub(super) fn decode(fragment: &str) -> Result<(Link, Option<SharedPlan>), LinkE
     Ok((Link::from_fragment(run)?, plan))
 }
 
-fn open(worker: &Rc<WorkerState>, mut run: SavedRun, plan: Option<SharedPlan>, plan_prefix: &str) {
+fn open(
+    worker: &Rc<WorkerState>,
+    visit: Visit,
+    source: Source,
+    plan: Option<SharedPlan>,
+    plan_prefix: &str,
+) {
+    let link = &visit.run.link;
+    let shown = Shown {
+        view: link.view.clone(),
+        paused: link.paused,
+    };
+    worker.shown.borrow_mut().1 = shown.clone();
     Links::reply(&LinkReply::Accepted {
-        view: run.link.view.clone(),
-        paused: run.link.paused,
+        shown,
+        source,
         plan: plan.map(Box::new),
         plan_prefix: plan_prefix.to_owned(),
     });
-    if let Some(keys) = run.link.keys.take().as_deref().and_then(unpack) {
+    if let Some(keys) = visit.linked_keys.as_deref().and_then(unpack) {
         let keys = Arc::new(keys);
         worker.linked_keys.replace(Arc::downgrade(&keys));
-        worker.cache_keys(run.link.spec.keys.clone(), keys);
+        worker.cache_keys(link.spec.keys.clone(), keys);
         // Plan would read that file again for some topologies, in place of these keys.
         worker.last_file.take();
     }
-    worker.load_and_open(run);
+    worker.load_and_open(visit);
 }
 
 /// Reports a bad link. The open cluster is kept; without one, the default opens.
@@ -213,6 +255,6 @@ pub(super) fn reject(worker: &Rc<WorkerState>, reason: String) {
     let kept = worker.keys().is_some();
     Links::reply(&LinkReply::Rejected { reason, kept });
     if !kept {
-        worker.load_and_open(first_visit().0.into());
+        worker.load_and_open(Visit::new(first_visit().0));
     }
 }

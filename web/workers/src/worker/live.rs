@@ -7,6 +7,7 @@ use ringlab_core::keyspace::KeyspaceBuilder;
 
 use super::service::Service;
 use super::state::WorkerState;
+use super::visits::Visit;
 use crate::wire::live::{LiveChannel, Rehearsal};
 
 #[derive(Default)]
@@ -23,7 +24,8 @@ impl Service for Rehearsals {
         }
         worker.cache_keys(link.spec.keys.clone(), Arc::new(keyspace.finish()));
         worker.last_file.take();
-        worker.load_and_open(link.into());
+        worker.starts_over.set(true);
+        worker.load_and_open(Visit::new(link));
         Self::reply(&());
     }
 }

@@ -10,23 +10,28 @@ use crate::wire::link::{Difference, WantedKeys};
 pub(super) struct MissingKeys {
     /// The run as it was opened, or as it was when the user loaded other keys.
     pub run: SavedRun,
+    /// How the keys that the user has differ from those of the run.
+    pub difference: Option<Difference>,
 }
 
 impl MissingKeys {
     /// Makes `run` use the sample instead of its own keys.
-    pub(super) fn take_from(run: &mut SavedRun) -> Self {
-        let missing = Self { run: run.clone() };
+    pub(super) fn take_from(run: &mut SavedRun, difference: Option<Difference>) -> Self {
+        let missing = Self {
+            run: run.clone(),
+            difference,
+        };
         run.set_keys(&KeySource::Sample);
         (run.link.spec.writes, run.link.key_identity) = (Vec::new(), None);
         missing
     }
 
-    /// Describes the keys for the page, with how those that the user has differ from them.
-    pub(super) fn wanted(&self, difference: Option<Difference>) -> Option<WantedKeys> {
+    /// Describes the keys for the page.
+    pub(super) fn wanted(&self) -> Option<WantedKeys> {
         own_keys(&self.run.link.spec.keys).map(|(label, keys)| WantedKeys {
             label: label.to_owned(),
             keys,
-            difference,
+            difference: self.difference,
         })
     }
 
@@ -38,7 +43,7 @@ impl MissingKeys {
             current.link.spec.writes.clone_from(&original.spec.writes);
         }
         current.link.key_identity.clone_from(&original.key_identity);
-        // Loading other keys has changed the times of the actions, and dropped the other branches.
+        // Loading other keys has changed the times of the actions.
         if !has_sample && has_same_actions(&current.link, original) {
             self.run.clone()
         } else {

@@ -3,16 +3,9 @@
 use ringlab_sim::internal::engine::protocol::KeySource;
 use ringlab_sim::internal::lab::protocol::Link;
 use ringlab_sim::internal::lab::{Lab, SavedTimeline};
+use serde::{Deserialize, Serialize};
 
-use super::packing::{pack, unpack};
-use crate::wire::{decode, encode};
-
-/// Starts a packed timeline. Another release may encode it differently, and replay it to other metrics.
-const RELEASE: &str = concat!(env!("CARGO_PKG_VERSION"), " ");
-/// Maximum size of a timeline before compression.
-const TIMELINE_BYTES_MAX: usize = 512 << 20;
-
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct SavedRun {
     pub link: Link,
     /// `None` if the link holds all of it.
@@ -44,12 +37,4 @@ impl From<Link> for SavedRun {
         let timeline = None;
         Self { link, timeline }
     }
-}
-
-pub(super) fn pack_timeline(timeline: &SavedTimeline) -> String {
-    format!("{RELEASE}{}", pack(&encode(timeline)))
-}
-
-pub(super) fn unpack_timeline(text: &str) -> Option<SavedTimeline> {
-    decode(&unpack(text.strip_prefix(RELEASE)?, TIMELINE_BYTES_MAX)?)
 }

@@ -5,6 +5,7 @@ use std::rc::Rc;
 use std::sync::{Arc, Weak};
 
 use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
+use ringlab_sim::internal::dataset::packed::pack;
 use ringlab_sim::internal::engine::protocol::{ClusterSpec, KeySource};
 use ringlab_sim::internal::lab::protocol::{Link, Poll};
 use ringlab_sim::internal::lab::{Lab, words};
@@ -14,13 +15,13 @@ use web_sys::File;
 use super::identities::Identities;
 use super::link::{self, Links};
 use super::missing_keys::MissingKeys;
-use super::parked::ParkedRuns;
 use super::planner::PlannerHandle;
 use super::saved_run::SavedRun;
 use super::service::{Service, Services};
+use super::visits::{Visit, Visits};
 use super::{loading, scope};
 use crate::wire::keys::{Reading, own_keys};
-use crate::wire::link::{Difference, LinkReply};
+use crate::wire::link::{LinkReply, Shown};
 use crate::wire::{FromWorker, LoadOutcome, ToWorker};
 
 /// The wall-clock budget for answering a poll. A longer delay would be visible, so any remaining
@@ -57,7 +58,11 @@ pub(super) struct WorkerState {
     is_catching_up: Cell<bool>,
     /// Whether Undo in the next cluster returns to the current one.
     pub(super) starts_over: Cell<bool>,
-    pub(super) parked: RefCell<ParkedRuns>,
+    pub(super) visits: RefCell<Visits>,
+    /// The keys of the user's own run that was left last, which may have come from a file.
+    left_keys: RefCell<Option<(KeySource, Arc<Keyspace>)>>,
+    /// The history entry of the current run, and how the page last showed it.
+    pub(super) shown: RefCell<(u64, Shown)>,
     pub(super) planner: PlannerHandle,
 }
 
@@ -118,10 +123,9 @@ impl WorkerState {
         lab.as_ref().map(|lab| Arc::clone(lab.engine().keyspace()))
     }
 
-    /// Returns whether the current keys came in a link.
-    pub(super) fn has_linked_keys(&self) -> bool {
-        self.keys()
-            .is_some_and(|keys| Arc::as_ptr(&keys) == self.linked_keys.borrow().as_ptr())
+    /// Returns whether the run of this generation is the current one, and no load is about to change it.
+    pub(super) fn is_showing(&self, generation: u32) -> bool {
+        self.generation.get() == generation && !self.is_loading.get()
     }
 
     /// Returns the spec of the current cluster.
@@ -165,27 +169,54 @@ impl WorkerState {
             .zip(self.keys())
     }
 
-    /// Keeps the current run, so that leaving or resuming the course can return to it.
-    pub(super) fn park(&self, view: &str) {
-        if let Some((run, keys)) = self.run().zip(self.current_keys()) {
-            self.parked.borrow_mut().park(run, view, keys);
+    /// Returns the current run as the page last showed it.
+    pub(super) fn visit(&self) -> Option<Visit> {
+        let (mut run, (source, keys)) = self.run().zip(self.current_keys())?;
+        let (entry, Shown { view, paused }) = self.shown.borrow().clone();
+        (run.link.view, run.link.paused) = (view, paused);
+        let is_linked = Arc::as_ptr(&keys) == self.linked_keys.borrow().as_ptr();
+        // While the sample stands in, the run itself names the missing keys.
+        let missing = self.missing.borrow();
+        let missing = missing.as_ref().filter(|_| source != KeySource::Sample);
+        Some(Visit {
+            entry,
+            run,
+            linked_keys: is_linked.then(|| pack(&keys)).flatten(),
+            waiting: missing.map(|(it, _)| (it.run.clone(), it.difference)),
+        })
+    }
+
+    /// Keeps the current run, so that the user can return to it.
+    pub(super) fn leave(&self) {
+        if let Some(visit) = self.visit() {
+            if visit.lesson().is_none() {
+                self.left_keys.replace(self.current_keys());
+            }
+            self.visits.borrow_mut().leave(visit);
         }
     }
 
-    /// Replaces the current run with `run` once its keys are loaded. If only the user has them, the
+    /// Replaces the current run with that of a visit once its keys are loaded. If only the user has them, the
     /// sample stands in.
-    pub(super) fn load_and_open(self: &Rc<Self>, mut run: SavedRun) {
+    pub(super) fn load_and_open(self: &Rc<Self>, Visit { run, waiting, .. }: Visit) {
         if own_keys(&run.link.spec.keys).is_some() && self.cached_keys(&run.link).is_none() {
             let own = self
                 .held_keys()
                 .find(|(source, _)| own_keys(source).is_some());
             let difference = own
                 .and_then(|(source, keys)| self.identities.difference(&run.link, &source, &keys));
-            let missing = (MissingKeys::take_from(&mut run), self.generation.get());
-            self.set_missing(Some(missing), difference);
-        } else {
-            self.set_missing(None, None);
+            // Keys that are not the link's and are gone too are not worth asking for.
+            let mut run = waiting.map_or(run, |(waiting, _)| waiting);
+            let missing = MissingKeys::take_from(&mut run, difference);
+            self.set_missing(Some((missing, self.generation.get())));
+            return self.open_with_keys(run);
         }
+        let missing = waiting.map(|(run, difference)| MissingKeys { run, difference });
+        self.set_missing(missing.map(|missing| (missing, self.generation.get())));
+        self.open_with_keys(run);
+    }
+
+    fn open_with_keys(self: &Rc<Self>, mut run: SavedRun) {
         match self.cached_keys(&run.link) {
             Some(keyspace) => {
                 if let Some(identity) = run.link.key_identity.take() {
@@ -202,10 +233,8 @@ impl WorkerState {
         }
     }
 
-    fn set_missing(&self, missing: Option<(MissingKeys, u32)>, difference: Option<Difference>) {
-        let wanted = missing
-            .as_ref()
-            .and_then(|(missing, _)| missing.wanted(difference));
+    fn set_missing(&self, missing: Option<(MissingKeys, u32)>) {
+        let wanted = missing.as_ref().and_then(|(missing, _)| missing.wanted());
         self.missing.replace(missing);
         Links::reply(&LinkReply::KeysMissing(wanted));
     }
@@ -239,7 +268,7 @@ impl WorkerState {
         let (mut missing, generation) = self.missing.take()?;
         if *source == KeySource::Sample {
             // The user chose the sample, so it no longer stands in for a file.
-            self.set_missing(None, None);
+            self.set_missing(None);
             return None;
         }
         let difference = self.identities.difference(&missing.run.link, source, keys);
@@ -253,10 +282,11 @@ impl WorkerState {
             missing.run = missing.restore(current);
         }
         if difference.is_some() {
-            self.set_missing(Some((missing, generation)), difference);
+            missing.difference = difference;
+            self.set_missing(Some((missing, generation)));
             return None;
         }
-        self.set_missing(None, None);
+        self.set_missing(None);
         missing.run.set_keys(source);
         Some(missing.run)
     }
@@ -345,10 +375,13 @@ impl WorkerState {
     }
 
     /// Returns the keys that were loaded last, the current ones, which Undo may have restored, and
-    /// those of the parked run.
+    /// those of the run that was left.
     fn held_keys(&self) -> impl Iterator<Item = (KeySource, Arc<Keyspace>)> + use<> {
-        let (loaded, parked) = (self.loaded.borrow().clone(), self.parked.borrow().keys());
-        let held = [loaded, self.current_keys(), parked].into_iter().flatten();
+        let (loaded, left) = (
+            self.loaded.borrow().clone(),
+            self.left_keys.borrow().clone(),
+        );
+        let held = [loaded, self.current_keys(), left].into_iter().flatten();
         held.filter(|(_, keys)| !keys.is_empty())
     }
 

@@ -3,6 +3,7 @@
 use ringlab_core::internal::sorted;
 use ringlab_sim::internal::engine::protocol::{Health, NodeTable};
 use ringlab_sim::internal::lab::protocol::{LogLine, NodeDetails, StorageDetails};
+use serde::{Deserialize, Serialize};
 use yew::prelude::*;
 
 use crate::engine::nodes::{name_of, row_of};
@@ -10,13 +11,14 @@ use crate::engine::state::EngineState;
 use crate::format::numbers::{bytes, count};
 use crate::format::text::{key, plural};
 use crate::hooks::use_engine;
+use crate::ui::session::use_saved;
 use crate::ui::widgets::{Stat, Table, Tabs, Tone};
 use crate::views::cluster::PanelProps;
 use crate::views::cluster::playback::time;
 
 const PEERS_SHOWN_MAX: usize = 48;
 
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
 enum Tab {
     Peers,
     Hints,
@@ -29,7 +31,7 @@ enum Tab {
 #[component]
 pub(super) fn Internals(PanelProps { state, view, .. }: &PanelProps) -> Html {
     let engine = use_engine();
-    let tab = use_state_eq(|| Tab::Peers);
+    let tab = use_saved("node-tab", Tab::Peers);
     // Comparing Merkle trees reads every record, so it runs only while its tab is open.
     use_effect_with(*tab == Tab::Merkle, move |&is_open| {
         engine.watch(|watch| watch.merkle = is_open);

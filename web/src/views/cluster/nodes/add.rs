@@ -15,6 +15,7 @@ use crate::engine::state::Refusals;
 use crate::format::numbers::parse_integer;
 use crate::format::text as ui_text;
 use crate::hooks::{use_command_count, use_engine, use_invalid_fields};
+use crate::ui::session::use_saved;
 use crate::ui::text_field::{TextField, inline_error, input_value};
 use crate::views::field::Field;
 
@@ -44,7 +45,7 @@ type FieldErrors = [Option<String>; 3];
 pub(super) fn AddNode(props: &Props) -> Html {
     let engine = use_engine();
     let [name, weight, zone] = [use_node_ref(), use_node_ref(), use_node_ref()];
-    let expanded = use_state_eq(|| false);
+    let expanded = use_saved("node-options", false);
     let error = use_state_eq(FieldErrors::default);
     let onsubmit = {
         let (engine, error) = (engine.clone(), error.clone());
@@ -152,7 +153,7 @@ struct ManyProps {
 #[component]
 fn AddMany(props: &ManyProps) -> Html {
     let engine = use_engine();
-    let count = use_state_eq(|| BULK_COUNT_DEFAULT);
+    let count = use_saved("node-count", BULK_COUNT_DEFAULT);
     let invalid_fields = use_invalid_fields();
     let capacity = props.capacity;
     let on_commit = {

@@ -7,6 +7,7 @@ use ringlab_core::keyspace::Load;
 use ringlab_sim::internal::engine::protocol::{
     Condition, NodeRow, NodeState, NodeTable, fair_shares,
 };
+use serde::{Deserialize, Serialize};
 
 pub use crate::ui::tags::tag;
 
@@ -21,7 +22,7 @@ pub const HEAD_HEIGHT: f64 = 30.0;
 const OVERSCAN_ROWS: usize = 6;
 
 /// A sortable column.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Column {
     /// The node, in order of joining.
     #[default]
@@ -49,7 +50,7 @@ pub enum Column {
 }
 
 /// The sort order of the table.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Order {
     /// The column to sort by.
     pub column: Column,

@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use ringlab_core::internal::sorted;
 use ringlab_sim::internal::engine::protocol::{NodeState, NodeTable};
+use serde::{Deserialize, Serialize};
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -11,6 +12,7 @@ use super::current::Copies;
 use super::model::{Column, HEAD_HEIGHT, Order, ROW_HEIGHT, Scale, Window};
 use super::row::Row;
 use crate::hooks::NODE_TABLE_ID;
+use crate::ui::session::use_saved;
 use crate::ui::size::{self, rem, use_size};
 use crate::ui::widgets::Tone;
 
@@ -18,7 +20,7 @@ use crate::ui::widgets::Tone;
 const VIEWPORT_HEIGHT_MIN: f64 = 480.0;
 
 /// A set of columns that fits beside the ring.
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub(super) enum Columns {
     Load,
     Layout,
@@ -56,7 +58,7 @@ pub(super) fn NodeList(props: &Props) -> Html {
     let viewport = use_node_ref();
     let (_, height) = use_size(&viewport);
     let scrolled = use_state_eq(|| 0.0);
-    let order = use_state_eq(Order::default);
+    let order = use_saved("node-order", Order::default());
     let rows = &props.table.rows;
     let has_copies = !props.copies.is_empty();
     let mut indices = order.sorted_indices(rows);

@@ -9,6 +9,7 @@ use yew::prelude::*;
 use crate::hooks::{use_dispatch, use_engine};
 use crate::route::View;
 use crate::state::Action;
+use crate::ui::session::use_saved;
 use crate::ui::widgets::Switch;
 use crate::views::cluster::PanelProps;
 
@@ -22,18 +23,17 @@ const MORE_MAX: usize = 4;
 pub(super) fn Churn(PanelProps { state, view, .. }: &PanelProps) -> Html {
     let engine = use_engine();
     let dispatch = use_dispatch();
-    // While the switch is on, the number of nodes when it was turned on.
-    let base = use_state_eq(|| None::<usize>);
+    // While the switch is on, the run and its number of nodes when it was turned on.
+    let (run, started) = (view.run, use_saved("churn", None::<(u64, u64)>));
+    let base = started.filter(|it| it.0 == run).map(|it| it.1 as usize);
     // A further change would bury an error, and would make Undo useless.
     let must_stop = state.error.is_some() || state.frame.redoable.is_some();
-    let stop = base.setter();
+    let stop = started.setter();
     use_effect_with(must_stop, move |&must_stop| {
         if must_stop {
             stop.set(None);
         }
     });
-    let stop = base.setter();
-    use_effect_with(state.generation, |_| move || stop.set(None));
 
     let is_watching =
         view.route.view == View::Cluster && !view.playback.paused && view.past_change.is_none();
@@ -54,7 +54,7 @@ pub(super) fn Churn(PanelProps { state, view, .. }: &PanelProps) -> Html {
     let is_on = base.is_some();
     let on_change = move |is_on: bool| {
         let spec = spec.as_ref().filter(|_| is_on);
-        base.set(spec.map(|spec| spec.nodes.len()));
+        started.set(spec.map(|spec| (run, spec.nodes.len() as u64)));
         if let Some(spec) = spec {
             dispatch.dispatch(Action::Pause(false));
             engine.send(next_change(spec, spec.nodes.len()));

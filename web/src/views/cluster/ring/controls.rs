@@ -100,11 +100,9 @@ fn node_to_remove<'a>(staying: &[&'a NodeRow], selected: Option<NodeId>) -> Opti
 fn membership_buttons(panel: &PanelProps, staying: &[&NodeRow], engine: &EngineHandle) -> Html {
     let leaver = node_to_remove(staying, panel.view.selected());
     let is_queue_full = panel.state.waiting as usize >= WAITING_MAX;
-    // Every click counts, even of a double click, so that several nodes can be added quickly.
-    let send = |command: Command| engine.callback(move |_: MouseEvent| command.clone());
-    let on_add = (!is_queue_full).then(|| send(add_node()));
+    let on_add = (!is_queue_full).then(|| engine.on_click(add_node()));
     let on_remove = match leaver {
-        Some(row) if !is_queue_full => Some(send(Command::Remove(vec![row.id]))),
+        Some(row) if !is_queue_full => Some(engine.on_click(Command::Remove(vec![row.id]))),
         _ => None,
     };
     // In a lesson, the primary button is on its card.

@@ -16,6 +16,7 @@ use crate::picture::window::{Move, Window};
 use crate::picture::{Animator, Node, Pin};
 use crate::spans::position;
 use crate::state::Focus;
+use crate::ui::session::{self, use_saved};
 use crate::ui::widgets::Switch;
 use crate::views::cluster::{Part, Screen};
 
@@ -23,6 +24,8 @@ use crate::views::cluster::{Part, Screen};
 const KEYS_IN_CLOSE_UP: f64 = 14.0;
 /// How long a change stays highlighted once it is over. Its dots have landed by then.
 const LINGER_MS: u32 = 4_500;
+/// The part of the session with the range in view.
+const ZOOM: &str = "zoom";
 
 #[derive(Clone, PartialEq, Properties)]
 pub(super) struct Props {
@@ -54,15 +57,21 @@ pub(super) struct Props {
 #[component]
 pub(super) fn Ownership(props: &Props) -> Html {
     let has_inspector = props.screen.has(Part::Inspector);
-    let window = use_reducer_eq(|| Window::WHOLE);
-    let found = use_state_eq(|| None::<Vec<u8>>);
+    let window = use_reducer_eq(|| session::get_value(ZOOM).unwrap_or(Window::WHOLE));
+    session::set_value(ZOOM, &*window);
+    let found = use_saved("found-key", None::<Vec<u8>>);
     let on_move = use_callback(window.dispatcher(), |step, window| window.dispatch(step));
     use_effect_with((*window, props.on_window.clone()), |(window, on_window)| {
         on_window.emit(window.tokens())
     });
-    use_effect_with((has_inspector, on_move.clone()), |(_, on_move)| {
-        on_move.emit(Move::Reset)
-    });
+    use_effect_with(
+        (has_inspector, on_move.clone()),
+        |(has_inspector, on_move)| {
+            if !has_inspector {
+                on_move.emit(Move::Reset);
+            }
+        },
+    );
     let (change, on_change) = use_change(props);
     let named = if has_inspector {
         found.as_deref()

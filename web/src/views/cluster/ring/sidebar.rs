@@ -26,7 +26,7 @@ pub(super) fn ZoomButtons(props: &ZoomProps) -> Html {
     let is_whole = props.window.is_whole();
     let button = |label: &'static str, text: &'static str, step: Move, is_disabled: bool| {
         html! {
-            <button type="button" class="button small" aria-label={label} title={label} aria-disabled={is_disabled.to_string()} onclick={props.on_move.reform(move |_| step)}>{ text }</button>
+            <button type="button" class="button small" data-repeats={(label != text).then_some("")} aria-label={label} title={label} aria-disabled={is_disabled.to_string()} onclick={props.on_move.reform(move |_| step)}>{ text }</button>
         }
     };
     let (label, step) = if is_whole {
