@@ -1,4 +1,4 @@
-// Downloads and starts the views that a first visit does without: Plan, Compare and Live.
+// Downloads and starts the views that a first visit does without: Plan, Compare, Live and the Test tab.
 /* global ringlabLoader */
 
 ringlabLoader.views = new MessageChannel();

@@ -42,7 +42,7 @@ use crate::hooks::{
 };
 use crate::linked::Course;
 use crate::route::{Route, View};
-use crate::state::ViewState;
+use crate::state::{Panel, ViewState};
 use crate::ui::dom::focus;
 use crate::ui::prose::NodeNames;
 use crate::ui::session;
@@ -192,11 +192,11 @@ fn Page(props: &FrameProps) -> Html {
                 if let Some(error) = state.download_error().filter(|_| uses_keys) {
                     <DownloadNotice subject="The sample keys are missing." error={error.clone()} on_retry={move |()| engine.retry_download()} />
                 }
+                <ViewsHost shows_test={view.route.view == View::Cluster && view.shows(Panel::Test)} />
                 <ViewSlot view={View::Cluster}>
                     <ClusterView frame={props.clone()} {card} />
                 </ViewSlot>
                 <ViewSlot view={View::Learn}><LearnView lesson={view.course.as_ref().map(Course::address)} /></ViewSlot>
-                <ViewsHost />
             </main>
         </>
     }

@@ -12,3 +12,4 @@ pub mod keys;
 pub mod live;
 pub mod plan;
 pub mod swatch;
+pub(crate) mod test;

@@ -54,7 +54,7 @@ use self::goal::Goal;
 use self::loads::{Origin, Shelved};
 use self::protocol::{
     ACTIONS_MAX, Action, ActionKind, Control, Frame, LabError, Link, LinkError, Poll, RunSummary,
-    Watch,
+    Sequence, TestHistory, Watch,
 };
 use self::replay::Replay;
 use self::run::{Rejection, command_label};
@@ -169,6 +169,18 @@ impl Lab {
     /// Continues a seek between polls, for as long as `has_time` returns `true`.
     pub fn continue_seek(&mut self, mut has_time: impl FnMut() -> bool) {
         self.pursue_goals(&mut has_time);
+    }
+
+    /// Returns what an application's test has done up to the current time.
+    #[must_use]
+    pub fn test_history(&self) -> TestHistory {
+        self.timeline.run.application.test_history(self.engine())
+    }
+
+    /// Returns the messages of one of that test's operations, if it is among the latest.
+    #[must_use]
+    pub fn test_sequence(&self, operation: u32) -> Option<&Sequence> {
+        self.timeline.run.application.sequence(operation)
     }
 
     /// Returns whether a seek, a step or a settling is unfinished.

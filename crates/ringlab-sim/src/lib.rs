@@ -24,7 +24,8 @@
 //! });
 //! ```
 //!
-//! The [`Options`] say which faults strike at random, and the [`Simulation`] lets a test choose its own.
+//! The [`Options`] say which faults strike at random, and the [`Simulation`] lets a test choose its own. They
+//! can strike the store, and also the application: see [`Client::spawn`].
 
 #![cfg_attr(
     not(feature = "internal"),
@@ -56,5 +57,6 @@ pub use ringlab_core::kv;
 
 pub use self::lab::test_run::FaultKind;
 pub use self::simulate::{
-    Client, Failure, FailureKind, Options, Simulation, Task, simulate, try_simulate,
+    Client, Failure, FailureKind, Options, Simulation, Task, TaskOutput, TimedOut, simulate,
+    try_simulate,
 };

@@ -5,6 +5,7 @@ mod executor;
 mod failure;
 mod host;
 mod options;
+mod processes;
 mod simulation;
 mod task;
 #[cfg(test)]
@@ -17,8 +18,8 @@ use self::executor::Test;
 use self::failure::Replay;
 pub use self::failure::{Failure, FailureKind};
 pub use self::options::Options;
-pub use self::simulation::Simulation;
-pub use self::task::Task;
+pub use self::simulation::{Simulation, TimedOut};
+pub use self::task::{Task, TaskOutput};
 
 /// Runs `test` on a new, empty cluster for each seed.
 ///
@@ -40,8 +41,8 @@ pub fn simulate(options: Options, test: impl AsyncFn(Simulation) -> Result<(), B
 ///
 /// # Errors
 ///
-/// Fails at the first seed whose test returns an error, panics, waits for something outside the simulation
-/// or does not end. A seed that failed by itself runs a second time, to check that it replays.
+/// Fails at the first seed whose test returns an error, panics, has a task that fails, waits for something
+/// outside the simulation or does not end. A seed that failed by itself runs a second time, to check that it replays.
 ///
 /// # Panics
 ///
@@ -70,7 +71,9 @@ fn run_seeds(options: &Options, test: &Test<'_>) -> Result<Option<Failure>, Stri
         // Whoever chose the seed is debugging, and wants each breakpoint and log line once.
         let replay = if chosen.is_some() {
             Replay::Chosen
-        } else if failed.can_repeat && run(seed)?.err().as_ref() != Some(&failed) {
+        } else if failed.kind == FailureKind::TestFailed
+            && run(seed)?.err().as_ref() != Some(&failed)
+        {
             Replay::Differs
         } else {
             Replay::BySeed

@@ -5,6 +5,7 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { deflateSync, inflateSync } from 'node:zlib';
 
+import { moveCard } from '../../../crates/ringlab-wasm/npm/test/move-card.mjs';
 import { tutorialSteps } from '../../../crates/ringlab-wasm/npm/test/tutorial-steps.mjs';
 import { root, staged } from '../../../crates/ringlab-wasm/npm/paths.mjs';
 import { expect, test } from '../support/cluster.mjs';
@@ -46,49 +47,94 @@ test("the tutorial's failing test gets the explanation that the tutorial quotes"
   );
 });
 
+/** Checks that the page has not scrolled, and that nothing hides any part of these elements. */
+async function expectInFirstView(page, ...locators) {
+  for (const locator of locators) await expect(locator).toBeInViewport({ ratio: 0.99 });
+  expect(await page.evaluate(() => scrollY)).toBe(0);
+}
+
+test('the first view of a move that lost its card has the removal, the crash and the missing insertion', async ({
+  cluster,
+  page,
+}) => {
+  const { link } = await failure(moveCard, { seed: undefined, faults: ['clientCrash'] });
+  await page.setViewportSize({ width: 1366, height: 650 });
+  await cluster.open(new URL(link).hash);
+  const finding = cluster.role('region', 'Last write before a crash');
+  await expect(finding).toContainText('mover wrote ‘[]’ to "todo" (#3).mover crashed at');
+  await expect(finding).toContainText('board found ‘[]’ from #2 in "done"');
+  const [mover, board] = ['mover', 'board'].map((name) => cluster.role('group', name));
+  const events = [mover.getByText('put todo ‘[]’'), mover.getByText('Crash mover'), board.getByText('get done → ‘[]’')];
+  await expectInFirstView(page, finding, ...events);
+  await expectAccessible(page);
+});
+
+test('ten clients and 10,000 requests fit on a laptop', { tag: '@long' }, async ({ cluster, page }, info) => {
+  test.slow();
+  const { file } = await failure(
+    async (sim) => {
+      const count = async (db, client) => {
+        for (let round = 0; round < 999; round += 1) await db.put(`key-${client}`, `${round}`);
+      };
+      await Promise.all(Array.from({ length: 10 }, (_, client) => count(sim.connect(), client)));
+      throw new Error('the end');
+    },
+    { faults: [], directory: info.outputPath() },
+  );
+  await page.setViewportSize({ width: 1366, height: 650 });
+  await cluster.open();
+  await cluster.tab('Keys');
+  await cluster.controls.locator('input[type=file]').setInputFiles(file);
+  const timeline = cluster.role('region', 'Requests of all clients');
+  await expect(timeline).toContainText('9,990 requests by 10 clients');
+  const selected = timeline.getByRole('button', { pressed: true });
+  await expectInFirstView(page, selected, ...(await timeline.locator('.test-name').all()));
+  expect(await timeline.getByRole('button').count()).toBeLessThan(300);
+  await timeline.locator('.test-lanes').press('Home');
+  await expect(selected).toHaveText('put key-0 ‘0’');
+  await expectInFirstView(page, selected, page.locator('.test-selected'));
+});
+
+test('a link opens at the lost update and explains it', { tag: '@long' }, async ({ cluster, page }) => {
+  const { link, digest } = await failure(lostUpdate);
+  await cluster.open(new URL(link).hash);
+  await expect(cluster.role('region', 'Failure')).toContainText('the cart holds only milk');
+  await expect(cluster.role('region', 'Failure')).toContainText('after request #5');
+  await expect(cluster.role('region', 'Probable lost update').getByRole('listitem')).toHaveText([
+    'laptop read no value (#1).',
+    'phone wrote ‘tea’ (#2), which that read did not include.',
+    'laptop wrote ‘milk’ (#3), which replaced #2.',
+  ]);
+  await expect(rows(cluster)).toHaveText([
+    /laptop get/,
+    /phone put ‘tea’/,
+    /replacing #2 without having read it/,
+    /Read ‘milk’ from #3/,
+  ]);
+  await expect(cluster.role('button', '#3')).toHaveAttribute('aria-pressed', 'true');
+  await expect(cluster.controls).not.toContainText('differs');
+  await expectAccessible(page);
+
+  await expect(cluster.controls).toContainText('Request #3 in the cluster');
+  await expect(cluster.controls.locator('.request-diagram')).toContainText('replicate');
+  await expect(page.locator('[data-actor]').first()).toHaveText('laptop');
+  await cluster.choose('Key', '"theme"');
+  await expect(rows(cluster)).toHaveText([/phone put ‘dark’/]);
+  await cluster.reload();
+  await expect(rows(cluster)).toHaveText([/phone put ‘dark’/]);
+  await cluster.click('request #5');
+  await expect(rows(cluster)).toHaveCount(4);
+  expect(await cluster.total('Keys')).toBe(2);
+  expect(await cluster.digest()).toBe(digest);
+
+  await cluster.tab('Test');
+  await cluster.paste(runLink({ nodes: 3 }));
+  await expect(cluster.role('tab', 'Test')).toBeHidden();
+  await expect(cluster.table).toBeVisible();
+});
+
 test(
-  'a link opens at the failing request and explains the lost update',
-  { tag: '@long' },
-  async ({ cluster, page }) => {
-    const { link, digest } = await failure(lostUpdate);
-    await cluster.open(new URL(link).hash);
-    await expect(cluster.role('region', 'Failure')).toContainText('the cart holds only milk');
-    await expect(cluster.role('region', 'Failure')).toContainText('after request #5');
-    await expect(cluster.role('region', 'Probable lost update').getByRole('listitem')).toHaveText([
-      'laptop read no value (#1).',
-      'phone wrote ‘tea’ (#2), which that read did not include.',
-      'laptop wrote ‘milk’ (#3), which replaced #2.',
-    ]);
-    await expect(rows(cluster)).toHaveText([
-      /laptop get/,
-      /phone put ‘tea’/,
-      /replacing #2 without having read it/,
-      /Read ‘milk’ from #3/,
-    ]);
-    await expect(cluster.role('button', '#5')).toHaveAttribute('aria-pressed', 'true');
-    await expect(cluster.controls).not.toContainText('differs');
-    await expectAccessible(page);
-
-    await cluster.click('#3');
-    await expect(cluster.controls).toContainText('Request #3 in the cluster');
-    await expect(cluster.controls.locator('.request-diagram')).toContainText('replicate');
-    await expect(page.locator('[data-actor]').first()).toHaveText('laptop');
-    await cluster.choose('Key', '"theme"');
-    await expect(rows(cluster)).toHaveText([/phone put ‘dark’/]);
-    await cluster.click('request #5');
-    await expect(rows(cluster)).toHaveCount(4);
-    expect(await cluster.total('Keys')).toBe(2);
-    expect(await cluster.digest()).toBe(digest);
-
-    await cluster.tab('Test');
-    await cluster.paste(runLink({ nodes: 3 }));
-    await expect(cluster.role('tab', 'Test')).toBeHidden();
-    await expect(cluster.table).toBeVisible();
-  },
-);
-
-test(
-  'an expired lease is shown as such, beside the other keys that are followed',
+  'an expired lease is shown as such, and the timeline leads to the other keys',
   { tag: '@long' },
   async ({ cluster, page }) => {
     const { link } = await failure(async (sim) => {
@@ -107,10 +153,10 @@ test(
       /with ifMatch.*412/,
     ];
     await expect(rows(cluster)).toHaveText(lease);
-    await cluster.choose('Follow another key', '"report"');
-    await expect(rows(cluster)).toHaveText(lease.toSpliced(1, 0, /report: ada put ‘draft’/));
+    await cluster.click('put report ‘draft’');
+    await expect(rows(cluster)).toHaveText([/ada put ‘draft’/]);
     await expectAccessible(page);
-    await cluster.click('Stop following report');
+    await page.keyboard.press('ArrowRight');
     await expect(rows(cluster)).toHaveText(lease);
   },
 );
@@ -142,6 +188,7 @@ test('a file replays what the clients saw under faults', { tag: ['@long', '@ci']
   expect(await cluster.digest()).toBe(digest);
 
   await cluster.tab('Test');
+  await expect(rows(cluster)).toHaveCount(seen.length);
   const early = seen.findIndex((outcome) => outcome.test('Stored.')) + 1;
   await cluster.click(`#${early}`);
   await cluster.click('Rewind to it');
@@ -151,7 +198,7 @@ test('a file replays what the clients saw under faults', { tag: ['@long', '@ci']
 
 test('the ring plays a request only on the nodes that it met', { tag: '@long' }, async ({ cluster, page }) => {
   const { link } = await failure(lostUpdate);
-  const [user, changes] = [page.locator('[data-actor=phone]'), page.locator('.history-step[role]')];
+  const [user, changes] = [page.locator('[data-actor=laptop]'), page.locator('.history-step[role]')];
   await cluster.open(new URL(link).hash);
   await expect(user).toBeVisible();
   await cluster.click('Add node');

@@ -1,4 +1,4 @@
-//! The second application: Plan, Compare and Live, inside the page of the first.
+//! The second application: Plan, Compare, Live and the Test tab, inside the page of the first.
 
 use std::rc::Rc;
 
@@ -16,6 +16,7 @@ use crate::route::View;
 use crate::views::compare::CompareView;
 use crate::views::live::LiveView;
 use crate::views::plan::{DraftAction, PlanView, PlannerProvider, use_draft};
+use crate::views::test::TestTab;
 use crate::wire::link::SharedPlan;
 use crate::wire::views::{FromViews, PageState, ToViews};
 
@@ -65,24 +66,30 @@ struct BridgeProps {
     on_state: Callback<PageState>,
 }
 
-/// Takes the first application's messages, and reports the plan to it.
+/// Takes the first application's messages, and reports the plan to it. Renders the Test tab while that has it.
 #[component]
 fn Bridge(props: &BridgeProps) -> Html {
     let draft = use_draft();
-    use_effect_with((draft.dispatcher(), props.on_state.clone()), |handles| {
-        let (draft, on_state) = handles.clone();
-        let listener = ToViews::listen(move |message| match message {
-            ToViews::State(state) => on_state.emit(*state),
-            ToViews::Plan(plan) => {
-                draft.dispatch(DraftAction::Adopt(Box::new(plan.inputs), plan.tab))
-            }
-            ToViews::Topology(text) => draft.dispatch(DraftAction::Open(text)),
-        });
-        move || drop(listener)
-    });
+    let test = use_state_eq(|| None);
+    let set_test = test.setter();
+    use_effect_with(
+        (draft.dispatcher(), props.on_state.clone()),
+        move |handles| {
+            let (draft, on_state) = handles.clone();
+            let listener = ToViews::listen(move |message| match message {
+                ToViews::State(state) => on_state.emit(*state),
+                ToViews::Plan(plan) => {
+                    draft.dispatch(DraftAction::Adopt(Box::new(plan.inputs), plan.tab))
+                }
+                ToViews::Topology(text) => draft.dispatch(DraftAction::Open(text)),
+                ToViews::Test(state) => set_test.set(state),
+            });
+            move || drop(listener)
+        },
+    );
     use_effect_with((draft.inputs.clone(), draft.tab), |(inputs, tab)| {
         let (inputs, tab) = ((**inputs).clone(), *tab);
         FromViews::Plan(Box::new(SharedPlan { inputs, tab })).send();
     });
-    Html::default()
+    html! { if let Some(state) = &*test { <TestTab key={state.run.0} state={state.clone()} /> } }
 }

@@ -69,8 +69,14 @@ fn use_plan_in_address(plan: LatestPlan, is_shown: bool) -> Callback<Box<SharedP
     })
 }
 
+#[derive(PartialEq, Properties)]
+pub(super) struct Props {
+    /// Whether the Cluster view's Test tab is open.
+    pub shows_test: bool,
+}
+
 #[component]
-pub(super) fn ViewsHost() -> Html {
+pub(super) fn ViewsHost(&Props { shows_test }: &Props) -> Html {
     let (shared, engine, dispatch) = (use_shared(), use_engine(), use_dispatch());
     let plan = use_context::<LatestPlan>().expect("App provides the plan");
     let status = use_state_eq(|| Status::Absent);
@@ -80,17 +86,20 @@ pub(super) fn ViewsHost() -> Html {
     let on_plan = use_plan_in_address(plan, has_run && shared.route.view.has_plan());
 
     let setter = status.setter();
-    use_effect_with(is_shown && *status == Status::Absent, move |&is_due| {
-        if is_due {
-            setter.set(Status::Loading);
-            spawn_local(async move {
-                setter.set(match start_views().await {
-                    Ok(_) => Status::Running,
-                    Err(failure) => Status::Failed(DownloadError::from_failure(&failure)),
-                })
-            });
-        }
-    });
+    use_effect_with(
+        (is_shown || shows_test) && *status == Status::Absent,
+        move |&is_due| {
+            if is_due {
+                setter.set(Status::Loading);
+                spawn_local(async move {
+                    setter.set(match start_views().await {
+                        Ok(_) => Status::Running,
+                        Err(failure) => Status::Failed(DownloadError::from_failure(&failure)),
+                    })
+                });
+            }
+        },
+    );
     use_effect_with((*status == Status::Running).then_some(shared), |shared| {
         if let Some(shared) = shared {
             ToViews::State(Box::new(shared.to_page_state())).send();
@@ -105,6 +114,7 @@ pub(super) fn ViewsHost() -> Html {
                 dispatch.dispatch(Action::LeaveCourse);
                 dispatch.dispatch(Action::Navigate(Route::new(View::Cluster, "")));
             }
+            FromViews::Test(_) => {}
             FromViews::Rehearse => dispatch.dispatch(Action::LeaveCourse),
             FromViews::Show(route) => {
                 dispatch.dispatch(Action::Details(true));
@@ -115,6 +125,7 @@ pub(super) fn ViewsHost() -> Html {
     });
 
     let retry = status.setter();
+    let has_notice = is_shown || shows_test && matches!(*status, Status::Failed(_));
     let notice = match &*status {
         Status::Failed(error) => html! {
             <DownloadNotice subject="This view is missing." error={error.clone()} on_retry={move |()| retry.set(Status::Absent)} />
@@ -125,8 +136,8 @@ pub(super) fn ViewsHost() -> Html {
         Status::Running => Html::default(),
     };
     html! {
-        <div class="more-views" hidden={!is_shown}>
-            <div>{ is_shown.then_some(notice) }</div>
+        <div class="more-views" hidden={!has_notice}>
+            <div>{ has_notice.then_some(notice) }</div>
             <div id={HOST_ID} />
         </div>
     }

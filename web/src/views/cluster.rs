@@ -150,7 +150,7 @@ pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
         AttrValue::from(colours(props.state.entries()))
     });
     html! {
-        <div ref={root} style={(*colours).clone()} class={classes!("cluster", screen.classes(), second_picture.hides_ring.then_some("ring-hidden"), cards::yield_to_columns(&props.state, view).then_some("columns-first"))}>
+        <div ref={root} style={(*colours).clone()} class={classes!("cluster", screen.classes(), view.shows(Panel::Test).then_some("testing"), second_picture.hides_ring.then_some("ring-hidden"), cards::yield_to_columns(&props.state, view).then_some("columns-first"))}>
             { card.emit((props.throttled(), playing)) }
             <Headline ..shown.throttled() />
             <div class="cluster-stage">

@@ -18,6 +18,7 @@ pub mod live;
 pub mod keys;
 pub mod placement;
 pub mod plan;
+pub mod test;
 pub mod views;
 #[cfg(test)]
 mod tests;

@@ -20,6 +20,7 @@ mod refusal;
 mod saved_run;
 mod scope;
 mod service;
+mod test_history;
 pub mod testing;
 mod transcoder;
 mod visits;
@@ -44,6 +45,7 @@ pub fn start() {
         .with::<challenge::Challenges>()
         .with::<marking::Marker>()
         .with::<live::Rehearsals>()
+        .with::<test_history::TestHistories>()
         .with::<loading::KeyFiles>()
         .with::<planner::DroppedFiles>()
         .with::<planner::Planner>();

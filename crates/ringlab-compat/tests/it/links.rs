@@ -9,7 +9,8 @@ use ringlab_sim::internal::dataset::loading::Loader;
 use ringlab_sim::internal::dataset::packed::{pack, unpack};
 use ringlab_sim::internal::engine::protocol::{Answer, ClusterSpec, Condition, KeySource};
 use ringlab_sim::internal::lab::protocol::{
-    Action, Fingerprint, Link, Operation, OperationKind, Skew, Watch, Workload,
+    Action, ClientFault, Finding, Fingerprint, Link, Operation, OperationKind, Skew, TestHistory,
+    Watch, Workload,
 };
 use ringlab_sim::internal::lab::{Lab, words};
 
@@ -79,10 +80,9 @@ fn v4_link_replays_the_calls_and_the_failure_of_a_test() {
         ("phone", &b"cart"[..], &b"tea"[..], Some(60), Some(3))
     );
 
-    let mut lab = Lab::open(link, Arc::new(KeyspaceBuilder::new(0).finish())).unwrap();
-    let report = lab.frame(&Watch::default()).test.unwrap();
+    let report = replay_test(link);
     assert_eq!(report.failure.unwrap().message, "the cart is empty");
-    assert_eq!(report.keys[0].label, "cart");
+    assert_eq!(report.operations[0].key, "cart");
     assert_eq!(report.operations[0].value, "tea");
 }
 
@@ -174,8 +174,7 @@ fn v6_link_replays_a_counter_a_range_and_a_watch() {
     assert!(listing.reverse && listing.values);
     assert!(operations.iter().any(|watch| watch.after.is_some()));
 
-    let mut lab = Lab::open(link, Arc::new(KeyspaceBuilder::new(0).finish())).unwrap();
-    let report = lab.frame(&Watch::default()).test.unwrap();
+    let report = replay_test(link);
     assert_eq!(report.failure.unwrap().message, "the counter is gone");
 }
 
@@ -193,10 +192,44 @@ fn v7_link_and_file_replay_a_touch() {
         assert_eq!((touch.op, touch.ttl), (OperationKind::Touch, Some(60)));
 
         // The get comes after the put's own deadline.
-        let mut lab = Lab::open(link, Arc::new(KeyspaceBuilder::new(0).finish())).unwrap();
-        let report = lab.frame(&Watch::default()).test.unwrap();
+        let report = replay_test(link);
         assert_eq!(report.operations[2].found[0].0, "ada");
     }
+}
+
+#[test]
+fn v12_link_replays_the_faults_of_clients() {
+    let link = Link::from_fragment(include_str!("../../fixtures/link-v12/link.txt").trim_end());
+    let link = link.unwrap();
+    assert!(link.to_fragment().unwrap().starts_with("v12."));
+    let history = replay_test(link);
+    let faults = history
+        .faults
+        .iter()
+        .filter_map(|it| Some(it.client.as_ref()?.1));
+    assert!(matches!(
+        Vec::from_iter(faults)[..],
+        [
+            ClientFault::Delay(200),
+            ClientFault::Disconnect,
+            ClientFault::Reconnect,
+            ClientFault::Crash { .. }
+        ]
+    ));
+    assert_eq!(
+        history.findings(),
+        [
+            Finding::TookEffect(1),
+            Finding::LastBeforeCrash { write: 3, crash: 3 }
+        ]
+    );
+    assert_eq!(history.failure.unwrap().message, "the card is gone");
+}
+
+fn replay_test(link: Link) -> TestHistory {
+    let mut lab = Lab::open(link, Arc::new(KeyspaceBuilder::new(0).finish())).unwrap();
+    lab.frame(&Watch::default());
+    lab.test_history()
 }
 
 /// Returns the first operation of each call.
@@ -219,13 +252,13 @@ fn a_file_replays_a_long_test_with_faults() {
     );
     assert!(operations.len() > 30 && link.actions.len() > operations.len() + 1);
 
-    let mut lab = Lab::open(link, Arc::new(KeyspaceBuilder::new(0).finish())).unwrap();
-    let report = lab.frame(&Watch::default()).test.unwrap();
+    let report = replay_test(link);
     assert_eq!(
         report.failure.unwrap().message,
         "the lease was not released"
     );
-    let mut keys: Vec<_> = report.keys.iter().map(|key| &*key.label).collect();
+    let mut keys: Vec<_> = report.operations.iter().map(|it| &*it.key).collect();
     keys.sort_unstable();
+    keys.dedup();
     assert_eq!(keys, ["lease", "noise"]);
 }

@@ -5,6 +5,7 @@
 
 mod action;
 mod call;
+mod findings;
 mod frame;
 mod link;
 mod mechanisms;
@@ -24,9 +25,11 @@ pub use self::action::{
     ACTIONS_MAX, Action, ActionKind, DELAY_MS_MAX, LabError, RATE_MAX, Skew, TimedAction, Workload,
 };
 pub use self::call::{
-    CLIENT_BYTES_MAX, Call, Disconnect, FAILURE_BYTES_MAX, OPERATIONS_MAX, Operation,
-    OperationError, OperationKind, OperationResult, Response, Sibling, TestFailure, Transit,
+    CLIENT_BYTES_MAX, CLIENT_DELAY_MS_MAX, Call, ClientFault, Disconnect, FAILURE_BYTES_MAX,
+    OPERATIONS_MAX, Operation, OperationError, OperationKind, OperationResult, Response, Sibling,
+    TestFailure, Transit,
 };
+pub use self::findings::Finding;
 pub use self::frame::{
     Blocker, BranchId, BranchInfo, ClusterHealth, FailedRequest, Frame, Impairments, KeyWindow,
     MessageKind, MessageSample, Ownership, PastChange, RequestSample, Seeking, SettingState,
@@ -51,6 +54,9 @@ pub use self::request::{
 pub use self::round::{Contact, ContactPurpose, ContactResult, Round, RoundEnd};
 pub use self::sample::{KeySample, KeyState, SampledKey};
 pub use self::summary::RunSummary;
-pub use self::test_report::{LostUpdate, OperationSummary, TestReport, TestedKey, WriteCondition};
+pub use self::test_report::{
+    Abandonment, OperationSummary, TestFault, TestHistory, TestReport, TracedOperation,
+    WriteCondition,
+};
 pub use self::user::{Fate, HELD_DELAY_SECONDS, HeldMessage, USER_REQUESTS_MAX, UserRequest};
 pub use self::wrong_read::{MissedWrite, WrongRead, WrongReadCause};

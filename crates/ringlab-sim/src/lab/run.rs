@@ -246,11 +246,10 @@ impl Run {
             }
         }
         if let (Ok(()), Some(kind)) = (&result, kind) {
-            self.metrics.mark(Marker {
-                at: self.now(),
-                kind,
-                label,
-            });
+            let at = self.now();
+            let marker = Marker { at, kind, label };
+            self.application.record_fault(action, &marker);
+            self.metrics.mark(marker);
         }
         let degrade = WorldFault::Degrade(self.degradation.clone());
         self.engine.cluster_mut().inject(degrade);
@@ -289,6 +288,12 @@ impl Run {
                 self.command(&Command::Set(vec![(setting, value)]))?;
             }
             Action::Call(ref call) => self.application.send(call, self.engine.now()),
+            Action::Client(ref client, fault) => {
+                (self.application).inject(client, fault, self.engine.now(), &mut self.metrics)
+            }
+            Action::Abandon(call) => {
+                (self.application).abandon(call, self.engine.now(), &mut self.metrics)
+            }
             Action::Fail(ref failure) => self.application.record_failure(failure, &self.engine),
             Action::Workload(workload) => {
                 self.traffic.set_workload(workload, self.now());

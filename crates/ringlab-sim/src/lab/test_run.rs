@@ -4,6 +4,7 @@
 //! [`Lab`](super::Lab) without the application.
 
 mod chosen;
+mod clients;
 mod faults;
 mod scheduler;
 
@@ -18,13 +19,14 @@ use ringlab_core::time::Instant;
 use serde::Serialize;
 
 use self::chosen::Choices;
-pub use self::chosen::ChosenFault;
+pub use self::chosen::{ChosenClientFault, ChosenFault};
+use self::clients::Clients;
 pub use self::faults::FaultKind;
 use self::faults::FaultSchedule;
 pub use self::scheduler::{Scheduler, Wakeup};
 use super::protocol::{
-    ACTIONS_MAX, Action, Call, Disconnect, FAILURE_BYTES_MAX, LabError, Link, LinkError, Operation,
-    Response, TestFailure, TimedAction, format_digest,
+    ACTIONS_MAX, Action, Call, ClientFault, Disconnect, FAILURE_BYTES_MAX, LabError, Link,
+    LinkError, Operation, Response, TestFailure, TimedAction, format_digest,
 };
 use super::run::Rejection;
 pub(crate) use super::run::Success;
@@ -63,6 +65,9 @@ pub struct TestRun {
     seed: u64,
     faults: FaultSchedule,
     choices: Choices,
+    clients: Clients,
+    /// The client that a random fault has just crashed.
+    crashed: Option<String>,
     deferred_settings: Vec<(Setting, u64)>,
     processes: bool,
     /// The number of responses that the caller has taken.
@@ -83,6 +88,13 @@ pub enum TestError {
          either deadlocked or waiting for something outside the simulation"
     )]
     Stuck,
+    /// The same, after this client has crashed.
+    #[error(
+        "The test waits for something that no request or sleep of the simulation will finish. The client \
+         {0:?} has crashed, so its requests never end. Start its work as a task of the client, and connect \
+         again to use its name after the crash"
+    )]
+    StuckAfterCrash(String),
     /// It has run for this long.
     #[error("The test did not end within {} ms of virtual time. Look for a loop that never ends", .0.as_millis())]
     TimeLimit(Duration),
@@ -127,8 +139,12 @@ impl TestOptions {
     pub fn new(seed: u64, nodes: u32, faults: Vec<FaultKind>) -> Self {
         let mut spec = ClusterSpec::with_nodes(seed, nodes);
         spec.settings.virtual_nodes = VIRTUAL_NODES;
-        let loses_messages =
-            |kind: &FaultKind| !matches!(kind, FaultKind::Delay | FaultKind::Disconnect);
+        let loses_messages = |kind: &FaultKind| {
+            matches!(
+                kind,
+                FaultKind::Loss | FaultKind::Partition | FaultKind::Crash
+            )
+        };
         let mut deferred = REPAIR_SETTINGS.to_vec();
         if faults.iter().any(loses_messages) {
             spec.settings.chosen.extend(deferred.drain(..));
@@ -172,6 +188,8 @@ impl TestRun {
             seed,
             faults: FaultSchedule::new(seed, options.faults),
             choices,
+            clients: Clients::default(),
+            crashed: None,
             deferred_settings: options.deferred,
             processes: options.processes,
             taken: 0,
@@ -185,6 +203,21 @@ impl TestRun {
         &self.timeline.run.engine
     }
 
+    /// Makes a client's name known, so that the test can choose faults for it.
+    pub fn connect(&mut self, client: &str) {
+        self.clients.connect(client);
+    }
+
+    /// Notes that a client has started a task. Until [all have ended](Self::end_task), it may crash at random.
+    pub fn begin_task(&mut self, client: &str) {
+        self.clients.count_tasks(client, 1);
+    }
+
+    /// Notes that a client's task has ended, or has been stopped.
+    pub fn end_task(&mut self, client: &str) {
+        self.clients.count_tasks(client, -1);
+    }
+
     /// Sends a call now, and returns the [number](Response::number) that its response will have.
     ///
     /// # Errors
@@ -192,10 +225,11 @@ impl TestRun {
     /// Fails if the call exceeds a limit, or with [`LabError::LogFull`] if the run does.
     pub fn send(&mut self, client: &str, operations: Vec<Operation>) -> Result<u32, LabError> {
         let number = self.timeline.run.application.next_number();
+        let may_crash = Some(client).filter(|client| self.clients.has_tasks(client));
         let call = Call {
             client: client.to_owned(),
             operations,
-            transit: self.faults.plan_call(&self.timeline.run.engine),
+            transit: self.faults.plan_call(may_crash, &self.timeline.run.engine),
             processes: self.processes,
         };
         self.act(Action::Call(Box::new(call)))?;
@@ -203,7 +237,7 @@ impl TestRun {
     }
 
     /// Runs until a client receives a response, and returns it. If none arrives by `until`, stops
-    /// there.
+    /// there. It also stops when a client crashes.
     ///
     /// # Errors
     ///
@@ -212,7 +246,12 @@ impl TestRun {
         let until = until.min(super::protocol::TIME_MAX);
         loop {
             while let Some(fault) = self.faults.pop_due(self.timeline.now()) {
-                if !self.choices.overrides(&fault) {
+                if let Action::Client(client, _) = &fault {
+                    if self.clients.has_tasks(client) {
+                        self.crashed = Some(client.clone());
+                        return self.act(fault).map(|()| None);
+                    }
+                } else if !self.choices.overrides(&fault) {
                     self.act(fault)?;
                 }
             }
@@ -257,6 +296,29 @@ impl TestRun {
         })
     }
 
+    fn inject_client(&mut self, client: &str, fault: ChosenClientFault) -> Result<(), TestError> {
+        let fault = match fault {
+            ChosenClientFault::Crash => self.faults.client_crash(),
+            ChosenClientFault::Disconnect => ClientFault::Disconnect,
+            ChosenClientFault::Delay(ms) => ClientFault::Delay(ms),
+            ChosenClientFault::Reconnect => ClientFault::Reconnect,
+        };
+        self.clients.choose(client, fault)?;
+        Ok(self.act(Action::Client(client.to_owned(), fault))?)
+    }
+
+    /// Records that a client has stopped waiting for a call. It is routine to end a watch so.
+    fn abandon(&mut self, call: u32) -> Result<(), LabError> {
+        match self.timeline.run.application.awaits_request(call) {
+            true => self.act(Action::Abandon(call)),
+            false => Ok(()),
+        }
+    }
+
+    fn client_of(&self, call: u32) -> &str {
+        self.timeline.run.application.client_of(call)
+    }
+
     /// Ends the faults, and draws no more. [`is_settled`](Self::is_settled) tells when the cluster
     /// has recovered.
     ///
@@ -267,6 +329,9 @@ impl TestRun {
         self.healed_before = self.timeline.run.application.next_number();
         if self.faults.stop() | self.choices.heal() {
             self.act(Fault::Heal.into())?;
+        }
+        for client in self.clients.heal() {
+            self.act(Action::Client(client, ClientFault::Reconnect))?;
         }
         Ok(())
     }
@@ -299,7 +364,7 @@ impl TestRun {
             && application.written_keys().all(agrees)
     }
 
-    /// Returns the link to a run whose test has just failed. It opens paused, at `operation`.
+    /// Returns the link to a run whose test has just failed. It opens paused.
     #[must_use]
     pub fn failure_link(&self, operation: Option<u32>, message: &str) -> Link {
         let failure = TestFailure {

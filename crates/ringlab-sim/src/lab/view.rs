@@ -131,7 +131,7 @@ impl View {
             key_states,
             settings: settings(engine),
             hints: hints(engine),
-            test: run.application.report(watch, engine),
+            test: run.application.report(watch.operation),
             last_action: run.last_action,
             user_keys: self.user_keys.clone(),
             queued: engine

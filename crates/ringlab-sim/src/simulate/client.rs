@@ -1,6 +1,5 @@
 //! Carries the calls of [`Store`] to the simulated server, which applies all of the store's rules.
 
-use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use ringlab_core::internal::api::{self, ApiResult, Listing, Precondition, Quorum, Reply, Write};
@@ -10,8 +9,9 @@ use ringlab_core::kv::{
 };
 use ringlab_core::store::ApiError;
 
-use super::Simulation;
 use super::executor::Event;
+use super::processes::Process;
+use super::{Simulation, Task, TaskOutput};
 use crate::lab::protocol::{Disconnect, Operation, OperationKind};
 use crate::lab::test_run::Success;
 
@@ -22,19 +22,63 @@ use crate::lab::test_run::Success;
 #[derive(Clone, Debug)]
 pub struct Client {
     sim: Simulation,
-    name: Arc<str>,
+    process: Process,
     session: Session,
 }
 
 impl Client {
-    pub(super) fn new(sim: Simulation, name: &str) -> Self {
-        let name = name.into();
+    pub(super) fn new(sim: Simulation, process: Process) -> Self {
         let session = Session::new();
-        Self { sim, name, session }
+        Self {
+            sim,
+            process,
+            session,
+        }
+    }
+
+    /// Runs `task` as work of this client, concurrently with the rest of the test. The result is `None` if the
+    /// client crashes first. An error or a panic of the task fails the test at once.
+    ///
+    /// A crash is [chosen](Simulation::crash_client) or [random](crate::FaultKind::ClientCrash). It drops the
+    /// client's tasks where they are, with those that they have spawned. Their requests in flight may still
+    /// take effect. To restart the client, [connect](Simulation::connect) again under its name.
+    ///
+    /// ```
+    /// use ringlab_sim::kv::Store;
+    /// use ringlab_sim::{FaultKind, Options, try_simulate};
+    ///
+    /// let result = try_simulate(Options::new().faults([FaultKind::ClientCrash]), async |sim| {
+    ///     let board = sim.connect("board");
+    ///     board.put("todo/1", "tea").await?;
+    ///     let moved = sim.connect("mover").spawn(async |store| {
+    ///         store.delete("todo/1").await?;
+    ///         store.put("done/1", "tea").await
+    ///     });
+    ///     moved.await;
+    ///     sim.heal().await;
+    ///     let card = board.get("todo/1").await?.or(board.get("done/1").await?);
+    ///     card.ok_or("the card is gone")?;
+    ///     Ok(())
+    /// });
+    /// assert!(result.unwrap_err().to_string().contains("the card is gone"));
+    /// ```
+    pub fn spawn<T: TaskOutput>(
+        &self,
+        task: impl AsyncFnOnce(Self) -> T + 'static,
+    ) -> Task<Option<T::Value>> {
+        let client = self.clone();
+        Task::spawn_in(
+            self.sim.run,
+            &self.process,
+            async move { task(client).await },
+        )
     }
 
     async fn call(&self, operation: ApiResult<Operation>) -> Result<Success> {
         let run = self.sim.run;
+        if run.with(|state| state.processes.has_crashed(&self.process)) {
+            return std::future::pending().await;
+        }
         if operation.is_err() {
             // A loop that repeats an invalid call must reach a limit too.
             self.sim.sleep(Duration::ZERO).await;
@@ -45,7 +89,7 @@ impl Client {
             if let Some(deadline) = &mut operation.expires_at_ms {
                 *deadline = deadline.saturating_sub(state.engine().start_millis());
             }
-            state.scheduler.send(&self.name, vec![operation])
+            state.scheduler.send(&self.process.name, vec![operation])
         });
         let number = run.or_halt(sent).await;
         run.wait(Event::Response(number)).await;

@@ -17,6 +17,8 @@ use std::thread::{self, ThreadId};
 use ringlab_core::kv;
 
 use super::failure::{Cause, FailedRun};
+use super::processes::{Process, Processes};
+use super::task::FailedTask;
 use super::{Simulation, host};
 use crate::engine::Engine;
 use crate::lab::test_run::{Scheduler, TestError, Wakeup};
@@ -45,7 +47,18 @@ pub(super) struct State {
     /// The operation whose response arrived last.
     latest: Option<u32>,
     waiters: BTreeMap<Event, Waker>,
-    spawned: Vec<TestFuture<'static>>,
+    pub(super) processes: Processes,
+    /// The client whose task is being polled.
+    owner: Option<Process>,
+    /// The number of tasks so far, including those in `spawned`.
+    tasks: usize,
+    spawned: Vec<(TestFuture<'static>, Option<Process>)>,
+    /// The indices of the tasks to drop.
+    pub(super) aborted: Vec<usize>,
+    /// Whether a client has crashed since the tasks were last looked at.
+    has_crash: bool,
+    /// The tasks whose errors the test may not have received.
+    pub(super) failed_tasks: Vec<Rc<dyn FailedTask>>,
     halt: Option<TestError>,
 }
 
@@ -65,7 +78,13 @@ pub(super) fn run(scheduler: Scheduler, seed: u32, test: &Test<'_>) -> Result<()
         errors: Vec::new(),
         latest: None,
         waiters: BTreeMap::new(),
+        processes: Processes::default(),
+        owner: None,
+        tasks: MAIN + 1,
         spawned: Vec::new(),
+        aborted: Vec::new(),
+        has_crash: false,
+        failed_tasks: Vec::new(),
         halt: None,
     }));
     let outer = CURRENT.replace(Some((run, state.clone())));
@@ -78,8 +97,13 @@ pub(super) fn run(scheduler: Scheduler, seed: u32, test: &Test<'_>) -> Result<()
             is_woken_from_outside: AtomicBool::new(false),
         }),
     };
-    executor.add(test(Simulation { run, seed }));
+    executor.add(test(Simulation { run, seed }), None);
     let result = executor.run();
+    let unreceived = executor.take_task_error(|_| true);
+    let (result, earlier) = match result {
+        Ok(()) => (unreceived.map_or(Ok(()), Err), None),
+        Err(cause) => (Err(cause), unreceived),
+    };
     // Destructors belong to the test, so they can still use the simulation, and can panic.
     let left = (executor.tasks, state.borrow_mut().take_spawned());
     let dropped = host::catch_panic(|| drop(left)).map_err(Cause::Panic);
@@ -87,26 +111,37 @@ pub(super) fn run(scheduler: Scheduler, seed: u32, test: &Test<'_>) -> Result<()
     let state = state.borrow();
     result.and(dropped).map_err(|cause| {
         let operation = state.failed_with(&cause).or(state.latest);
-        FailedRun::new(&cause, &state.scheduler.run, operation)
+        FailedRun::new(&cause, earlier, &state.scheduler.run, operation)
     })
 }
 
 struct Executor<'a> {
     state: &'a RefCell<State>,
     /// A task that has ended leaves `None`.
-    tasks: Vec<Option<(TestFuture<'a>, Arc<TaskWaker>)>>,
+    tasks: Vec<Option<Running<'a>>>,
     queue: Arc<Queue>,
 }
 
+struct Running<'a> {
+    future: TestFuture<'a>,
+    waker: Arc<TaskWaker>,
+    /// The client whose crash stops it.
+    owner: Option<Process>,
+}
+
 impl<'a> Executor<'a> {
-    fn add(&mut self, future: TestFuture<'a>) {
+    fn add(&mut self, future: TestFuture<'a>, owner: Option<Process>) {
         let waker = Arc::new(TaskWaker {
             index: self.tasks.len(),
             is_queued: AtomicBool::new(false),
             queue: self.queue.clone(),
         });
         waker.wake_by_ref();
-        self.tasks.push(Some((future, waker)));
+        self.tasks.push(Some(Running {
+            future,
+            waker,
+            owner,
+        }));
     }
 
     fn run(&mut self) -> Result<(), Cause> {
@@ -121,6 +156,7 @@ impl<'a> Executor<'a> {
                 let waker = self.state.borrow_mut().advance().map_err(Cause::Halted)?;
                 waker.wake();
             }
+            self.update_tasks()?;
             if self.queue.is_woken_from_outside.load(Ordering::Relaxed) {
                 return Err(Cause::WokenFromOutside);
             }
@@ -132,24 +168,71 @@ impl<'a> Executor<'a> {
     }
 
     fn poll(&mut self, index: usize) -> Result<(), Cause> {
-        let Some((mut future, task)) = self.tasks[index].take() else {
+        let Some(mut task) = self.tasks[index].take() else {
             return Ok(());
         };
-        task.is_queued.store(false, Ordering::Relaxed);
+        task.waker.is_queued.store(false, Ordering::Relaxed);
+        self.state.borrow_mut().owner.clone_from(&task.owner);
         // A future that panics is dropped by the unwinding, or not at all if it was stopped halfway.
         let polled = host::catch_panic(move || {
-            let waker = Waker::from(task.clone());
-            match future.as_mut().poll(&mut Context::from_waker(&waker)) {
+            let waker = Waker::from(task.waker.clone());
+            match task.future.as_mut().poll(&mut Context::from_waker(&waker)) {
                 Poll::Ready(result) => result.map(|()| None),
-                Poll::Pending => Ok(Some((future, task))),
+                Poll::Pending => Ok(Some(task)),
             }
         });
-        self.tasks[index] = polled.map_err(Cause::Panic)?.map_err(Cause::Error)?;
-        let mut state = self.state.borrow_mut();
-        for future in state.take_spawned() {
-            self.add(future);
+        let cause = if index == MAIN {
+            Cause::Error
+        } else {
+            Cause::Task
+        };
+        self.tasks[index] = polled.map_err(Cause::Panic)?.map_err(cause)?;
+        Ok(())
+    }
+
+    /// Starts the tasks that were spawned, and drops those that were aborted or whose client has crashed.
+    fn update_tasks(&mut self) -> Result<(), Cause> {
+        loop {
+            let mut state = self.state.borrow_mut();
+            for (future, owner) in state.take_spawned() {
+                self.add(future, owner);
+            }
+            if let Some(error) = state.halt.take() {
+                return Err(Cause::Halted(error));
+            }
+            if std::mem::take(&mut state.has_crash) {
+                for (index, task) in self.tasks.iter().enumerate() {
+                    let owner = task.as_ref().and_then(|task| task.owner.as_ref());
+                    if owner.is_some_and(|owner| state.processes.has_crashed(owner)) {
+                        state.aborted.push(index);
+                    }
+                }
+            }
+            let Some(index) = state.aborted.pop() else {
+                break;
+            };
+            if let Some(task) = self.tasks[index].take() {
+                // What the destructors of a crashed client spawn must not run either.
+                state.owner.clone_from(&task.owner);
+                drop(state);
+                host::catch_panic(|| drop(task)).map_err(Cause::Panic)?;
+            }
         }
-        state.halt.take().map(Cause::Halted).map_or(Ok(()), Err)
+        let is_detached = |task: &Rc<dyn FailedTask>| Rc::strong_count(task) == 1;
+        self.take_task_error(is_detached).map_or(Ok(()), Err)
+    }
+
+    /// Forgets the failed tasks that `is_chosen` accepts, up to the first whose error nobody has received.
+    fn take_task_error(&self, is_chosen: fn(&Rc<dyn FailedTask>) -> bool) -> Option<Cause> {
+        loop {
+            let mut state = self.state.borrow_mut();
+            let position = state.failed_tasks.iter().position(is_chosen)?;
+            let task = state.failed_tasks.remove(position);
+            drop(state);
+            if let Some(error) = task.take_error() {
+                return Some(Cause::Task(error));
+            }
+        }
     }
 }
 
@@ -158,7 +241,13 @@ impl State {
         self.scheduler.run.engine()
     }
 
-    fn take_spawned(&mut self) -> Vec<TestFuture<'static>> {
+    /// Has the tasks of a client stopped.
+    pub(super) fn crash(&mut self, client: &str) {
+        self.processes.crash(client);
+        self.has_crash = true;
+    }
+
+    fn take_spawned(&mut self) -> Vec<(TestFuture<'static>, Option<Process>)> {
         std::mem::take(&mut self.spawned)
     }
 
@@ -167,6 +256,10 @@ impl State {
         let event = match self.scheduler.advance()? {
             Wakeup::Response(response) => Event::Response(*self.latest.insert(response.number)),
             Wakeup::Timer(id) => Event::Timer(id),
+            Wakeup::Crash(client) => {
+                self.crash(&client);
+                return Ok(Waker::noop().clone());
+            }
         };
         let waker = self.waiters.remove(&event);
         Ok(waker.expect("a future that is dropped cancels its event"))
@@ -174,7 +267,7 @@ impl State {
 
     /// Returns the operation whose error the test has passed on, if it has.
     fn failed_with(&self, cause: &Cause) -> Option<u32> {
-        let Cause::Error(error) = cause else {
+        let (Cause::Error(error) | Cause::Task(error)) = cause else {
             return None;
         };
         let error = error.downcast_ref::<kv::Error>()?;
@@ -196,8 +289,17 @@ impl RunId {
         action(&mut state.borrow_mut())
     }
 
-    pub(super) fn spawn(self, future: TestFuture<'static>) {
-        self.with(|state| state.spawned.push(future));
+    /// Starts a task of `owner`, or else of the current task's owner. Returns its index.
+    pub(super) fn spawn(self, future: TestFuture<'static>, owner: Option<&Process>) -> usize {
+        self.with(|state| {
+            let owner = owner.or(state.owner.as_ref()).cloned();
+            state.has_crash |= owner
+                .as_ref()
+                .is_some_and(|it| state.processes.has_crashed(it));
+            state.spawned.push((future, owner));
+            state.tasks += 1;
+            state.tasks - 1
+        })
     }
 
     /// Waits for an event that has just been scheduled.
@@ -220,7 +322,8 @@ impl RunId {
         std::future::pending().await
     }
 
-    fn state(self) -> Option<Rc<RefCell<State>>> {
+    /// Returns `None` once the run has ended.
+    pub(super) fn state(self) -> Option<Rc<RefCell<State>>> {
         let current = CURRENT.with_borrow(Option::clone);
         current.and_then(|(run, state)| (run == self).then_some(state))
     }

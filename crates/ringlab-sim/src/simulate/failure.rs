@@ -12,6 +12,9 @@ use crate::lab::test_run::{Recording, TestError, TestRun};
 const PRINTED_LINK_MAX: usize = 8_000;
 const OUTSIDE_ADVICE: &str = "Wait with the simulation's `sleep`, start tasks with its `spawn`, and do \
                               file and network I/O before `simulate`";
+const DIFFERS: &str = "A second run of this seed behaved differently, so the test depends on more than the \
+                       seed. Look for the system's clock, random numbers, the order of a HashMap, and \
+                       state that is shared between runs.";
 const DASHBOARD_ADVICE: &str = "To see the failed run, start the dashboard (ringlab dashboard, or \
                                 cargo xtask serve in a clone)";
 
@@ -29,7 +32,7 @@ pub struct Failure {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum FailureKind {
-    /// The test returned an error or panicked.
+    /// The test returned an error or panicked, or so did one of its tasks.
     TestFailed,
     /// It waited for something that the simulation does not control, or was deadlocked.
     OutsideSimulation,
@@ -41,6 +44,8 @@ pub enum FailureKind {
 /// What ended a run.
 pub(super) enum Cause {
     Error(Box<dyn Error>),
+    /// The error of a task, which the test has not received.
+    Task(Box<dyn Error>),
     Panic(String),
     Halted(TestError),
     WokenFromOutside,
@@ -49,11 +54,11 @@ pub(super) enum Cause {
 
 #[derive(PartialEq, Eq)]
 pub(super) struct FailedRun {
-    kind: FailureKind,
+    pub(super) kind: FailureKind,
     reason: String,
     recording: Recording,
-    /// Whether a second run would show if the seed replays.
-    pub(super) can_repeat: bool,
+    /// Whether a panic has aborted it. That runs no destructors, so the test's locks may still be held.
+    was_aborted: bool,
 }
 
 /// What is known about running the seed again.
@@ -66,16 +71,22 @@ pub(super) enum Replay {
 }
 
 impl FailedRun {
-    /// Records a run, whose replay opens at `operation`.
-    pub(super) fn new(cause: &Cause, run: &TestRun, operation: Option<u32>) -> Self {
-        let (kind, reason) = cause.describe();
+    /// Records a run that has failed after `operation`. `earlier` is the failure of a task before that.
+    pub(super) fn new(
+        cause: &Cause,
+        earlier: Option<Cause>,
+        run: &TestRun,
+        operation: Option<u32>,
+    ) -> Self {
+        let (kind, mut reason) = cause.describe();
+        if let Some(earlier) = earlier {
+            reason = format!("{reason}\nBefore that, {}", earlier.describe().1);
+        }
         Self {
             kind,
             recording: run.record(operation, &reason),
             reason,
-            // A panic that aborts runs no destructors, so the test's locks may still be held.
-            can_repeat: matches!(cause, Cause::Error(_))
-                || cfg!(panic = "unwind") && kind == FailureKind::TestFailed,
+            was_aborted: cfg!(panic = "abort") && matches!(cause, Cause::Panic(_)),
         }
     }
 }
@@ -84,18 +95,19 @@ impl Cause {
     fn describe(&self) -> (FailureKind, String) {
         use FailureKind::{LimitExceeded, OutsideSimulation, TestFailed};
         match self {
-            Self::Error(error) => {
-                let chain = std::iter::successors(Some(&**error), |&error| error.source());
-                (
-                    TestFailed,
-                    Vec::from_iter(chain.map(ToString::to_string)).join(": "),
-                )
-            }
+            Self::Error(error) => (TestFailed, with_sources(&**error)),
+            Self::Task(error) => (
+                TestFailed,
+                format!("a task failed: {}", with_sources(&**error)),
+            ),
             Self::Panic(message) | Self::Halted(TestError::Invalid(message)) => {
                 (TestFailed, message.clone())
             }
             Self::Halted(stuck @ TestError::Stuck) => {
                 (OutsideSimulation, format!("{stuck}. {OUTSIDE_ADVICE}."))
+            }
+            Self::Halted(stuck @ TestError::StuckAfterCrash(_)) => {
+                (OutsideSimulation, format!("{stuck}."))
             }
             Self::WokenFromOutside => {
                 let reason = "Another thread woke the test, which a seed cannot replay";
@@ -114,6 +126,11 @@ impl Cause {
     }
 }
 
+fn with_sources(error: &dyn Error) -> String {
+    let chain = std::iter::successors(Some(error), |&error| error.source());
+    Vec::from_iter(chain.map(ToString::to_string)).join(": ")
+}
+
 impl Failure {
     /// Saves the run to a file if its link is too long to print.
     pub(super) fn new(seed: u32, run: FailedRun, replay: Replay, options: &Options) -> Self {
@@ -127,12 +144,15 @@ impl Failure {
         let replay = match replay {
             Replay::Chosen => String::new(),
             Replay::BySeed => {
-                format!("To replay it, set RINGLAB_SEED={seed} or add .seed({seed}) to the options.\n")
+                format!(
+                    "To replay it, set RINGLAB_SEED={seed} or add .seed({seed}) to the options.\n"
+                )
             }
-            Replay::Differs => "A second run of this seed behaved differently, so the test depends on \
-                                more than the seed. Look for the system's clock, random numbers, the \
-                                order of a HashMap, and state that is shared between runs.\n"
-                .to_owned(),
+            Replay::Differs if run.was_aborted => format!(
+                "{DIFFERS} On this target a panic runs no destructors, so the first run may also have left \
+                 a shared lock held.\n"
+            ),
+            Replay::Differs => format!("{DIFFERS}\n"),
         };
         let view = match (&file, &link) {
             (Some(Ok(path)), _) => {

@@ -1,17 +1,20 @@
 //! What a test can do to its cluster and its clock.
 
+use std::future::poll_fn;
+use std::pin::pin;
+use std::task::Poll;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use super::executor::{Event, RunId};
-use super::{Client, Task};
-use crate::lab::protocol::CLIENT_BYTES_MAX;
-use crate::lab::test_run::{ChosenFault, TestError};
+use super::{Client, Task, TaskOutput};
+use crate::lab::protocol::{CLIENT_BYTES_MAX, CLIENT_DELAY_MS_MAX};
+use crate::lab::test_run::{ChosenClientFault, ChosenFault, TestError};
 
 /// One run of a test. It is `Copy`, so each task can have its own.
 ///
 /// # Choosing faults
 ///
-/// The nodes are named `node-1`, `node-2` and so on. A fault takes effect at once, lasts until the test
+/// The nodes are named `node-1`, `node-2` and so on, and a client has the name that it connected with. A fault takes effect at once, lasts until the test
 /// ends it, and is part of a failure's replay. The random faults of [`Options::faults`](super::Options::faults)
 /// come on top.
 ///
@@ -33,12 +36,17 @@ use crate::lab::test_run::{ChosenFault, TestError};
 ///
 /// # Panics
 ///
-/// A method panics if it is given a name that no node has, or is called on another thread or after its run.
+/// A method panics if it is given a name that no node or client has, or is called on another thread or after its run.
 #[derive(Clone, Copy, Debug)]
 pub struct Simulation {
     pub(super) run: RunId,
     pub(super) seed: u32,
 }
+
+/// The error of a [`timeout`](Simulation::timeout).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("timed out after {0:?} of virtual time")]
+pub struct TimedOut(Duration);
 
 impl Simulation {
     /// Returns the seed of this run.
@@ -47,7 +55,8 @@ impl Simulation {
         self.seed
     }
 
-    /// Creates a client. The dashboard shows its requests under `name`.
+    /// Creates a client. The dashboard shows its requests under `name`. Clients of one name share their
+    /// faults.
     ///
     /// # Panics
     ///
@@ -59,11 +68,19 @@ impl Simulation {
             (1..=CLIENT_BYTES_MAX).contains(&name.len()),
             "the client's name is {name:?}; it must have 1 to {CLIENT_BYTES_MAX} bytes"
         );
-        Client::new(self, name)
+        let process = self.run.with(|state| {
+            state.scheduler.run.connect(name);
+            state.processes.current(name)
+        });
+        Client::new(self, process)
     }
 
-    /// Runs `future` concurrently with the rest of the test. If it panics, the run fails.
-    pub fn spawn<T: 'static>(self, future: impl Future<Output = T> + 'static) -> Task<T> {
+    /// Runs `future` concurrently with the rest of the test. For work that a crash of its client stops, use
+    /// [`Client::spawn`].
+    ///
+    /// A panic fails the test. So does an error that the test does not receive, because it drops the [`Task`]
+    /// or ends without awaiting it.
+    pub fn spawn<T: TaskOutput>(self, future: impl Future<Output = T> + 'static) -> Task<T> {
         Task::spawn(self.run, future)
     }
 
@@ -71,6 +88,24 @@ impl Simulation {
     pub async fn sleep(self, duration: Duration) {
         let timer = self.run.with(|state| state.scheduler.set_timer(duration));
         self.run.wait(Event::Timer(timer)).await;
+    }
+
+    /// Waits for `future`, but for at most `limit` of virtual time.
+    ///
+    /// # Errors
+    ///
+    /// Fails when the time is up, and drops the future. A request that it has sent may still take effect.
+    pub async fn timeout<T>(
+        self,
+        limit: Duration,
+        future: impl Future<Output = T>,
+    ) -> Result<T, TimedOut> {
+        let (mut future, mut sleep) = (pin!(future), pin!(self.sleep(limit)));
+        poll_fn(|context| match future.as_mut().poll(context) {
+            Poll::Ready(output) => Poll::Ready(Ok(output)),
+            Poll::Pending => sleep.as_mut().poll(context).map(|()| Err(TimedOut(limit))),
+        })
+        .await
     }
 
     /// Returns the virtual time, by which values expire. Every run starts at the same date in 2027.
@@ -131,6 +166,43 @@ impl Simulation {
         self.inject(ChosenFault::Remove(node.to_owned()));
     }
 
+    /// Crashes a client. [Its tasks](Client::spawn) stop where they are, and the seed decides whether its
+    /// requests in flight still arrive. No call of its [`Client`] ends any more, so connect again to restart it.
+    #[track_caller]
+    pub fn crash_client(self, client: &str) {
+        self.inject_client(client, ChosenClientFault::Crash);
+        self.run.with(|state| state.crash(client));
+    }
+
+    /// Cuts a client off from the server. Its requests fail with
+    /// [`Code::Network`](ringlab_core::kv::Code::Network), and those in flight may have taken effect.
+    #[track_caller]
+    pub fn disconnect_client(self, client: &str) {
+        self.inject_client(client, ChosenClientFault::Disconnect);
+    }
+
+    /// Adds `delay`, rounded up to milliseconds, to each further request of a client and to each response. This
+    /// replaces any earlier delay.
+    ///
+    /// # Panics
+    ///
+    /// Panics if the delay is longer than a day.
+    #[track_caller]
+    pub fn delay_client(self, client: &str, delay: Duration) {
+        let ms = delay.as_micros().div_ceil(1_000);
+        assert!(
+            ms <= CLIENT_DELAY_MS_MAX.into(),
+            "the delay of {client} is {delay:?}; it must be at most a day"
+        );
+        self.inject_client(client, ChosenClientFault::Delay(ms as u32));
+    }
+
+    /// Ends a client's disconnection and its delay.
+    #[track_caller]
+    pub fn reconnect_client(self, client: &str) {
+        self.inject_client(client, ChosenClientFault::Reconnect);
+    }
+
     /// Ends the chosen faults, and the random ones for the rest of the run. Then waits, for up to a virtual
     /// minute, until earlier requests and changes of the nodes have ended, every node is up and the replicas
     /// agree. Call it before the final assertions.
@@ -143,7 +215,20 @@ impl Simulation {
 
     #[track_caller]
     fn inject(self, fault: ChosenFault) {
-        match self.run.with(|state| state.scheduler.run.inject(&fault)) {
+        self.check(self.run.with(|state| state.scheduler.run.inject(&fault)));
+    }
+
+    #[track_caller]
+    fn inject_client(self, client: &str, fault: ChosenClientFault) {
+        self.check(
+            self.run
+                .with(|state| state.scheduler.inject_client(client, fault)),
+        );
+    }
+
+    #[track_caller]
+    fn check(self, injected: Result<(), TestError>) {
+        match injected {
             Ok(()) => {}
             Err(TestError::Invalid(reason)) => panic!("{reason}"),
             Err(limit) => self.run.halt(limit),

@@ -13,8 +13,12 @@ export type { Settings };
  * - `partition`: one or two nodes are cut off from the others.
  * - `crash`: a node stops, and restarts from its disk.
  * - `disconnect`: a client's connection is refused, or breaks before or after the server has the request.
+ * - `clientCrash`: a client crashes while it runs a task of `spawn`. Other clients are spared.
  */
-export type Fault = 'delay' | 'loss' | 'partition' | 'crash' | 'disconnect';
+export type Fault = 'delay' | 'loss' | 'partition' | 'crash' | 'disconnect' | 'clientCrash';
+
+/** How a client's task has ended. */
+export type TaskResult<T> = { crashed: false; value: T } | { crashed: true; value?: undefined };
 
 export interface SimulateOptions {
   /** Runs the seeds from 1 to this. Default: 100. */
@@ -49,8 +53,14 @@ export interface SimulateOptions {
  */
 export interface Simulation {
   readonly seed: number;
-  /** Creates a client. The dashboard shows its `name`, which is `client-1`, `client-2` and so on by default. */
+  /** Creates a client. The dashboard shows its `name`, which is `client-1`, `client-2` and so on by default. Clients of one name share their faults. */
   connect<K extends Key = Key>(this: void, options?: ClientOptions<K> & { name?: string }): Client<K>;
+  /**
+   * Calls `task` as work of `client`, and resolves when it ends or the client crashes. If the task throws, the test fails.
+   *
+   * A crash stops the task at its request, sleep or virtual timer. In a browser, it stops only at a request.
+   */
+  spawn<C extends Client<any>, T>(this: void, client: C, task: (client: C) => T): Promise<TaskResult<Awaited<T>>>;
   /** Waits for virtual milliseconds. Without `virtualTimers`, use it in place of `setTimeout`. */
   sleep(this: void, ms: number): Promise<void>;
   /** Gives the virtual time in milliseconds, on the clock of `expiresAt`. It starts at 0, or under `virtualTimers` equals `Date.now()`. */
@@ -70,6 +80,17 @@ export interface Simulation {
   /** Begins to remove nodes. One that is down is declared lost, unless it has the last copy of some keys. */
   removeNode(this: void, ...nodes: string[]): void;
   /**
+   * Crashes the client with this name. Its tasks stop where they are, and the seed decides whether its requests in flight
+   * still arrive. None of its calls ends any more, so connect again to restart it.
+   */
+  crashClient(this: void, name: string): void;
+  /** Cuts a client off from the server. Its requests fail with `network`, and those in flight may have taken effect. */
+  disconnectClient(this: void, name: string): void;
+  /** Adds up to a day to each further request of a client, and to each response. This replaces any earlier delay. */
+  delayClient(this: void, name: string, ms: number): void;
+  /** Ends a client's disconnection and its delay. */
+  reconnectClient(this: void, name: string): void;
+  /**
    * Ends the chosen faults, and the random ones for the rest of the run. Then waits, for up to a virtual minute, until earlier
    * requests and changes of the nodes have ended, every node is up and the replicas agree. Call it before the final assertions.
    */
@@ -87,7 +108,7 @@ export function simulate(test: (simulation: Simulation) => unknown, options?: Si
 export class SimulationError extends Error {
   private constructor();
   /**
-   * - `test_failed`: the test threw `cause`.
+   * - `test_failed`: the test or one of its tasks threw `cause`.
    * - `outside_simulation`: it waited for something that the simulation does not control.
    * - `limit_exceeded`: it did not end within the limits of a run.
    */

@@ -89,18 +89,23 @@ declare module '#wasm' {
 
   export type ChosenFault =
     | 'add' | { remove: string } | { crash: string } | { restart: string } | { partition: string[] } | { cut: string[] };
+  export type ChosenClientFault = 'crash' | 'disconnect' | 'reconnect' | { delay: number };
 
   export class TestRun {
     constructor(
       seed: number, nodes: number, faults: string[], processes: boolean, timeLimitMicros: number,
       names: string[], values: string[],
     );
+    connect(client: string): void;
+    beginTask(client: string): void;
+    endTask(client: string): void;
     send(client: string, operations: RawOperation[]): number;
     abandon(number: number): void;
     setTimer(delayMicros: number): number;
     cancelTimer(id: number): void;
-    /** Gives a response, or the id of a timer. */
-    advance(): RawResponse | number;
+    /** Gives a response, the id of a timer, or the name of a client that has crashed. */
+    advance(): RawResponse | number | string;
+    injectClient(client: string, fault: ChosenClientFault): void;
     inject(fault: ChosenFault): void;
     nextNode(): string;
     heal(): number | undefined;

@@ -18,6 +18,7 @@ import { planning } from './plan.mjs';
 import { steadyWrites } from './steady-writes.mjs';
 import { storeClients } from './store-clients.mjs';
 import { store } from './store.mjs';
+import { testingClients } from './testing-clients.mjs';
 import { testing } from './testing.mjs';
 import { node, packed } from './workspace.mjs';
 
@@ -39,6 +40,7 @@ recovery(apart);
 options(apart);
 planning(apart);
 testing(apart);
+testingClients(apart);
 
 const plain = await install('node', 'consumers/node');
 check('Node, import', async () => isExpected(await node(plain, 'main.mjs')));

@@ -41,6 +41,23 @@ impl TestRun {
         Ok(Self(Scheduler::new(run, micros(time_limit))))
     }
 
+    /// Makes a client's name known.
+    pub fn connect(&mut self, client: &str) {
+        self.0.run.connect(client);
+    }
+
+    /// Notes that a client has started a task, and so may crash at random.
+    #[wasm_bindgen(js_name = beginTask)]
+    pub fn begin_task(&mut self, client: &str) {
+        self.0.run.begin_task(client);
+    }
+
+    /// Notes that a client's task has ended.
+    #[wasm_bindgen(js_name = endTask)]
+    pub fn end_task(&mut self, client: &str) {
+        self.0.run.end_task(client);
+    }
+
     /// Sends a list of operations, and returns the number that the response will have.
     ///
     /// # Errors
@@ -68,11 +85,12 @@ impl TestRun {
         self.0.cancel_timer(id as u64);
     }
 
-    /// Runs until a response arrives or a timer fires, and returns the response or the timer's id.
+    /// Runs until a response arrives, a timer fires or a client crashes. Returns the response, the timer's id or
+    /// the client's name.
     ///
     /// # Errors
     ///
-    /// Fails with `STUCK` if nothing is awaited, and with `TIME_LIMIT` or `FULL` at a limit.
+    /// Fails with `STUCK` or `STUCK_AFTER_CRASH` if nothing is awaited, and with `TIME_LIMIT` or `FULL` at a limit.
     pub fn advance(&mut self) -> Result<JsValue, JsValue> {
         to_js(&self.0.advance().map_err(test_error)?)
     }
@@ -85,6 +103,17 @@ impl TestRun {
     pub fn inject(&mut self, fault: JsValue) -> Result<(), JsValue> {
         let fault = serde_wasm_bindgen::from_value(fault)?;
         self.0.run.inject(&fault).map_err(test_error)
+    }
+
+    /// Injects a fault into a client.
+    ///
+    /// # Errors
+    ///
+    /// Fails if there is no such client, or with `FULL` if the run cannot record the fault.
+    #[wasm_bindgen(js_name = injectClient)]
+    pub fn inject_client(&mut self, client: &str, fault: JsValue) -> Result<(), JsValue> {
+        let fault = serde_wasm_bindgen::from_value(fault)?;
+        self.0.inject_client(client, fault).map_err(test_error)
     }
 
     /// Returns the name of the next node to add.
@@ -139,6 +168,7 @@ fn test_error(cause: TestError) -> JsValue {
     let code = match cause {
         TestError::Invalid(_) => "BAD_ARGUMENT",
         TestError::Stuck => "STUCK",
+        TestError::StuckAfterCrash(_) => "STUCK_AFTER_CRASH",
         TestError::TimeLimit(_) => "TIME_LIMIT",
         TestError::Timers | TestError::Full => "FULL",
     };

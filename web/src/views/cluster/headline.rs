@@ -71,10 +71,7 @@ fn sentences(
     };
     let change = change.as_ref();
     let tone = health::tone(&frame.health, &frame.impairments);
-    let has_failed_test = frame
-        .test
-        .as_ref()
-        .is_some_and(|test| test.failure.is_some());
+    let has_failed_test = frame.test.as_ref().is_some_and(|test| test.has_failed);
     let second = match change {
         _ if tone != Tone::Good => health::impact(&frame.health, &frame.impairments),
         Some(change) => change::cost(change, &frame.merged, has_copies(state)),

@@ -25,13 +25,8 @@ pub(crate) fn current(panel: &PanelProps) -> Option<Story> {
         return None;
     }
     if view.shows(Panel::Test) {
-        let report = frame.test.as_ref()?;
-        let operation = report
-            .operations
-            .iter()
-            .find(|it| it.number == report.selected)
-            .filter(|it| outdated_after(state, it).is_none())?;
-        let sequence = report.sequence.as_ref()?;
+        let selected = frame.test.as_ref()?.selected.as_ref();
+        let operation = selected.filter(|_| outdated_after(state).is_none())?;
         let verb = match operation.kind {
             OperationKind::Get => "get",
             OperationKind::Put => "put",
@@ -46,7 +41,8 @@ pub(crate) fn current(panel: &PanelProps) -> Option<Story> {
             key: brief(operation.key.as_bytes()),
             value: (verb == "put").then(|| brief(operation.value.as_bytes())),
         };
-        return Story::new(&order, sequence, &name).filter(|story| view.focus.shows(story.token));
+        return Story::new(&order, &operation.sequence, &name)
+            .filter(|story| view.focus.shows(story.token));
     }
     let trace = state.trace.get()?;
     let is_in_view =

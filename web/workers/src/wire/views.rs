@@ -1,5 +1,5 @@
 //! The messages between the page's two applications. The first has the Cluster and Learn views and
-//! owns the run. The second has Plan, Compare and Live, and is downloaded when one of them is opened.
+//! owns the run. The second has Plan, Compare, Live and the Test tab, and is downloaded when one of them is opened.
 
 use std::sync::Arc;
 
@@ -13,6 +13,7 @@ use wasm_bindgen::prelude::wasm_bindgen;
 use web_sys::{MessageChannel, MessageEvent, MessagePort};
 
 use super::link::SharedPlan;
+use super::test::{TestCommand, TestState};
 use super::{LoadOutcome, LoadingState, decode, encode};
 
 #[wasm_bindgen]
@@ -29,6 +30,8 @@ pub enum ToViews {
     Plan(Box<SharedPlan>),
     /// A file with this topology was dropped on the page.
     Topology(String),
+    /// What the Test tab is to show, or `None` if it has gone.
+    Test(Option<TestState>),
 }
 
 /// What the page's `Shared` is made of.
@@ -55,6 +58,7 @@ pub enum FromViews {
     Rehearse,
     /// Shows this route, with the details on.
     Show(String),
+    Test(TestCommand),
 }
 
 impl ToViews {

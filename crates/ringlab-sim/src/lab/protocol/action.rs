@@ -7,7 +7,7 @@ use ringlab_core::store::model::settings::{Setting, SettingError};
 use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
-use super::{Call, Fate, TestFailure};
+use super::{Call, ClientFault, Fate, TestFailure};
 use crate::engine::protocol::{Command, Fault, KeySource, Request, User};
 use crate::spec::EXPONENT_MAX;
 
@@ -55,6 +55,10 @@ pub enum Action {
     Release,
     /// Drops every message from the first node to the second, until [`Fault::Heal`].
     Cut(NodeId, NodeId),
+    /// Injects a fault into the application's client with this name.
+    Client(String, ClientFault),
+    /// Notes that a client has stopped waiting for the call with this number.
+    Abandon(u32),
 }
 
 /// The category of an action.
@@ -260,12 +264,14 @@ impl Action {
         match *self {
             Self::Command(_)
             | Self::AcceptLoss
+            | Self::Abandon(_)
             | Self::Cut(..)
             | Self::Hold(..)
             | Self::Decide(..)
             | Self::Release => Ok(()),
             Self::Set(ref name, value) => Ok(Setting::from_name(name)?.check(value)?),
             Self::Call(ref call) => call.check(),
+            Self::Client(ref client, fault) => fault.check(client),
             Self::Fail(ref failure) => failure.check(),
             Self::Workload(workload) => workload.check(),
             Self::PacketLoss(percent) => check_range("the packet loss in percent", percent, 0, 100),

@@ -10,6 +10,8 @@ use super::action::check_range;
 pub const OPERATIONS_MAX: usize = batch::OPERATIONS_MAX;
 /// Maximum length of a client's name.
 pub const CLIENT_BYTES_MAX: usize = 64;
+/// Maximum delay of a client, in milliseconds: one day.
+pub const CLIENT_DELAY_MS_MAX: u32 = 86_400_000;
 /// Maximum length of [`TestFailure::message`].
 pub const FAILURE_BYTES_MAX: usize = 1_024;
 
@@ -126,6 +128,22 @@ pub enum Disconnect {
     ResponseLost,
 }
 
+/// A fault of one client, or the end of one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ClientFault {
+    /// Breaks its open connections, and refuses new ones.
+    Disconnect,
+    /// Delays each further request and response by this many milliseconds.
+    Delay(u32),
+    /// Ends both of those.
+    Reconnect,
+    /// Stops the client, which receives no response to its open calls.
+    Crash {
+        /// Whether the requests that have not reached the server are lost.
+        loses_requests: bool,
+    },
+}
+
 /// What a client receives for a [`Call`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
@@ -191,7 +209,7 @@ pub struct OperationError {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct TestFailure {
-    /// The number of the operation to show first.
+    /// The number of the operation whose error ended the test, or else of the last one to end.
     pub operation: Option<u32>,
     /// The start of the error's message.
     pub message: String,
@@ -201,20 +219,29 @@ pub struct TestFailure {
 
 impl Call {
     pub(super) fn check(&self) -> Result<(), LabError> {
-        let (operations, name) = (self.operations.len() as u64, self.client.len() as u64);
+        let operations = self.operations.len() as u64;
         check_range(
             "the number of operations",
             operations,
             1,
             OPERATIONS_MAX as u64,
         )?;
-        check_range(
-            "the length of the client's name",
-            name,
-            1,
-            CLIENT_BYTES_MAX as u64,
-        )
+        check_client(&self.client)
     }
+}
+
+impl ClientFault {
+    pub(super) fn check(self, client: &str) -> Result<(), LabError> {
+        if let Self::Delay(ms) = self {
+            check_range("the delay in milliseconds", ms, 0, CLIENT_DELAY_MS_MAX)?;
+        }
+        check_client(client)
+    }
+}
+
+fn check_client(name: &str) -> Result<(), LabError> {
+    let (length, max) = (name.len() as u64, CLIENT_BYTES_MAX as u64);
+    check_range("the length of the client's name", length, 1, max)
 }
 
 impl TestFailure {

@@ -4,6 +4,7 @@
 //! Version 9 is followed by a dot and the user's [packed](crate::dataset::packed) keys.
 //! Version 10 adds requests that end the background writes to their key, and may have packed keys too.
 //! Version 11 adds one-way cuts and the identity of the user's keys.
+//! Version 12 adds the faults of an application's clients, and the calls that they abandon.
 //! A link has the lowest version that can hold its run.
 //!
 //! The JSON names the fields and variants of [`Link`] and its parts, so renaming one breaks links.
@@ -40,7 +41,7 @@ pub const FILE_EXTENSION: &str = "ringlab";
 pub const FILE_BYTES_MAX: usize = 96 << 20;
 const FILE_JSON_BYTES_MAX: usize = 192 << 20;
 /// The versions that hold a whole run.
-const VERSIONS: RangeInclusive<u8> = 3..=11;
+const VERSIONS: RangeInclusive<u8> = 3..=12;
 /// The version that always has packed keys. Later ones may have them.
 const KEYS_VERSION: u8 = 9;
 const COMPRESSION_LEVEL: u8 = 6;
@@ -317,7 +318,9 @@ impl Link {
 
     fn version(&self) -> u8 {
         let has = |is_kind: fn(&Action) -> bool| self.actions.iter().any(|at| is_kind(&at.action));
-        if self.key_identity.is_some() || has(|action| matches!(action, Action::Cut(..))) {
+        if has(|action| matches!(action, Action::Client(..) | Action::Abandon(_))) {
+            12
+        } else if self.key_identity.is_some() || has(|action| matches!(action, Action::Cut(..))) {
             11
         } else if self.actions.iter().any(|timed| timed.reserves_key) {
             10

@@ -78,13 +78,9 @@ pub struct Watch {
     /// Whether to report [`Frame::sample`](super::Frame::sample) and the state of its keys.
     #[serde(default)]
     pub sample: bool,
-    /// The operation that [`Frame::test`](super::Frame::test) selects, in place of the failing or
-    /// the latest one.
+    /// The operation that [`Frame::test`](super::Frame::test) traces.
     #[serde(default)]
     pub operation: Option<u32>,
-    /// Operations whose keys [`Frame::test`](super::Frame::test) lists beside the selected one's.
-    #[serde(default)]
-    pub followed: Vec<u32>,
     /// The id of the history entry that [`Frame::past_change`](super::Frame::past_change) describes.
     #[serde(default)]
     pub past_change: Option<u32>,

@@ -4,6 +4,7 @@
 //! back. A coordinator answers by its deadline unless it crashes, which fails its operations. So every
 //! call ends.
 
+mod connections;
 mod encoding;
 mod history;
 mod nodes;
@@ -12,7 +13,6 @@ mod report;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 use std::rc::Rc;
-use std::time::Duration;
 
 use ringlab_core::internal::api::{ApiResult, Deployment, REQUESTS_MAX, Reply};
 use ringlab_core::internal::batch::{ResponseSize, group_by_key};
@@ -24,12 +24,16 @@ use ringlab_core::store::model::version::ClusterId;
 use ringlab_core::store::{ApiError, Client, Event, Outcome, RequestId};
 use ringlab_core::time::Instant;
 
+use self::connections::{Arrival, Connections};
 use self::history::History;
 pub(crate) use self::history::Success;
 use super::metrics::Metrics;
 use super::tracer::Tracer;
 use crate::engine::Engine;
-use crate::lab::protocol::{Call, Disconnect, OperationKind, Response, TestFailure};
+use crate::lab::protocol::{
+    Abandonment, Action, Call, ClientFault, Disconnect, Marker, OperationKind, Response,
+    TestFailure, TestFault,
+};
 use crate::server::{self, Server};
 use crate::world::cluster::Observed;
 use crate::world::cluster::packet::{Packet, Payload};
@@ -46,9 +50,8 @@ const TRACES_MAX: usize = 32;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Application {
     history: History,
-    /// What is on its way, by arrival time and call.
-    in_transit: BTreeMap<(Instant, u32), Arrival>,
-    /// The calls that have not ended.
+    connections: Connections,
+    /// The calls that the server runs, or that their clients wait for.
     open_calls: BTreeMap<u32, OpenCall>,
     /// For an operation of a batch, the next one on the same key.
     successors: BTreeMap<u32, u32>,
@@ -61,26 +64,21 @@ pub(crate) struct Application {
     coordinators: SortedSet<NodeId>,
     /// Every key that a write was sent for, in token order.
     written: BTreeSet<Key>,
-    /// The calls in the order in which they ended.
+    /// The calls in the order in which their clients got a response, or saw the connection fail.
     ended: Vec<u32>,
     tracers: VecDeque<(u32, Tracer)>,
+    faults: Rc<Vec<TestFault>>,
     failure: Option<TestFailure>,
     has_diverged: bool,
 }
 
 #[derive(Clone, Debug)]
 struct OpenCall {
-    /// The number of operations that have no outcome.
+    /// The number of operations that are yet to get an outcome.
     unfinished: usize,
     response: ResponseSize,
     /// The number of requests that it has made, besides the first of each get, put or delete.
     rounds: u32,
-}
-
-#[derive(Clone, Copy, Debug)]
-enum Arrival {
-    ToServer,
-    ToClient,
 }
 
 impl Application {
@@ -95,6 +93,16 @@ impl Application {
         calls.find(|&call| self.history.entry(call).operation().op != OperationKind::Watch)
     }
 
+    /// Returns the client of a call.
+    pub(crate) fn client_of(&self, call: u32) -> &str {
+        &self.history.entry(call).call.client
+    }
+
+    /// Returns whether a client waits for this call, and it is no watch.
+    pub(crate) fn awaits_request(&self, call: u32) -> bool {
+        self.is_awaited(call) && self.history.entry(call).operation().op != OperationKind::Watch
+    }
+
     pub(crate) const fn ended_calls(&self) -> usize {
         self.ended.len()
     }
@@ -106,7 +114,7 @@ impl Application {
     /// Returns the response to the call that was the `index`th to end.
     pub(crate) fn response(&self, index: usize) -> Option<Response> {
         let number = *self.ended.get(index)?;
-        let disconnect = self.history.entry(number).call.transit.disconnect;
+        let disconnect = self.history.entry(number).disconnect;
         let received = self.operations_of(number).filter(|_| disconnect.is_none());
         let outcomes = received.filter_map(|number| self.history.entry(number).outcome.as_ref());
         Some(Response {
@@ -123,7 +131,7 @@ impl Application {
         engine: &Engine,
     ) -> Result<ApiResult<Success>, Disconnect> {
         let entry = self.history.entry(number);
-        if let Some(disconnect) = entry.call.transit.disconnect {
+        if let Some(disconnect) = entry.disconnect {
             return Err(disconnect);
         }
         let outcome = entry
@@ -141,18 +149,73 @@ impl Application {
     pub(super) fn send(&mut self, call: &Call, now: Instant) {
         let number = self.next_number();
         self.history.record_sent(&Rc::new(call.clone()), now);
+        let arrives = self.connections.send_request(number, call, now);
         let open = OpenCall {
-            unfinished: call.operations.len(),
+            unfinished: if arrives { call.operations.len() } else { 0 },
             response: ResponseSize::default(),
             rounds: 0,
         };
         self.open_calls.insert(number, open);
-        let direction = match call.transit.disconnect {
-            None | Some(Disconnect::ResponseLost) => Arrival::ToServer,
-            Some(Disconnect::Refused | Disconnect::RequestLost) => Arrival::ToClient,
+    }
+
+    /// Injects a fault into a client, which may end its calls.
+    pub(super) fn inject(
+        &mut self,
+        client: &str,
+        fault: ClientFault,
+        now: Instant,
+        metrics: &mut Metrics,
+    ) {
+        self.connections.inject(client, fault);
+        let loses_requests = match fault {
+            ClientFault::Disconnect => true,
+            ClientFault::Crash { loses_requests } => loses_requests,
+            ClientFault::Delay(_) | ClientFault::Reconnect => return,
         };
-        let arrival = now + Duration::from_micros(call.transit.request_micros.into());
-        self.in_transit.insert((arrival, number), direction);
+        for call in Vec::from_iter(self.open_calls.keys().copied()) {
+            if self.client_of(call) != client || !self.is_awaited(call) {
+                continue;
+            }
+            let disconnect = match self.connections.interrupt(call, loses_requests) {
+                Some(Arrival::Request) => {
+                    self.open_call(call).1.unfinished = 0;
+                    Disconnect::RequestLost
+                }
+                Some(Arrival::Response(Some(planned))) => planned,
+                _ => Disconnect::ResponseLost,
+            };
+            let end = match (fault, disconnect) {
+                (ClientFault::Disconnect, _) => (Some(disconnect), None),
+                (_, Disconnect::ResponseLost) => (None, Some(Abandonment::Crashed)),
+                _ => (None, Some(Abandonment::CrashedUnsent)),
+            };
+            self.end_call(call, end, now, metrics);
+        }
+    }
+
+    /// Notes that a client has stopped waiting for a call. The server still runs it.
+    pub(super) fn abandon(&mut self, call: u32, now: Instant, metrics: &mut Metrics) {
+        if self.is_awaited(call) {
+            let planned = self.connections.interrupt(call, false);
+            let disconnect = match planned {
+                Some(Arrival::Response(disconnect)) => disconnect,
+                _ => None,
+            };
+            self.end_call(call, (disconnect, Some(Abandonment::GaveUp)), now, metrics);
+        }
+    }
+
+    /// Notes an action that the time axis marks.
+    pub(super) fn record_fault(&mut self, action: &Action, marker: &Marker) {
+        let client = match action {
+            Action::Client(client, fault) => Some((client.clone(), *fault)),
+            _ => None,
+        };
+        Rc::make_mut(&mut self.faults).push(TestFault {
+            marker: marker.clone(),
+            after: self.history.latest(),
+            client,
+        });
     }
 
     pub(super) fn record_failure(&mut self, failure: &TestFailure, engine: &Engine) {
@@ -162,7 +225,7 @@ impl Application {
 
     /// Returns when [`Self::deliver_next`] is due.
     pub(super) fn next_at(&self) -> Instant {
-        let arrival = self.in_transit.keys().next().copied();
+        let arrival = self.connections.next();
         let next = arrival.into_iter().chain(self.server.next_wakeup()).min();
         next.map_or(Instant(u64::MAX), |(at, _)| at)
     }
@@ -170,14 +233,17 @@ impl Application {
     /// Delivers the next request to the server or response to its client, or wakes a watch.
     pub(super) fn deliver_next(&mut self, engine: &mut Engine, metrics: &mut Metrics) {
         if let Some(wakeup @ (_, call)) = self.server.next_wakeup()
-            && (self.in_transit.keys().next()).is_none_or(|&arrival| wakeup < arrival)
+            && self
+                .connections
+                .next()
+                .is_none_or(|arrival| wakeup < arrival)
         {
             let event = self.server.wake(call, engine);
             self.handle_event(event, engine);
             return self.start_operations(engine);
         }
-        match self.in_transit.pop_first() {
-            Some(((_, call), Arrival::ToServer)) => {
+        match self.connections.pop() {
+            Some((call, Arrival::Request)) => {
                 let operations = &self.history.entry(call).call.operations;
                 for group in group_by_key(operations.iter().map(|operation| &operation.key[..])) {
                     let numbers = group.iter().map(|&index| call + index as u32);
@@ -186,16 +252,8 @@ impl Application {
                 }
                 self.start_operations(engine);
             }
-            Some(((now, call), Arrival::ToClient)) => {
-                for number in self.operations_of(call) {
-                    self.history.record_ended(number, now);
-                    let entry = self.history.entry(number);
-                    let ok = matches!(entry.outcome, Some(Ok(_)))
-                        && entry.call.transit.disconnect.is_none();
-                    metrics.count_request(ok, now.since(entry.sent));
-                }
-                self.open_calls.remove(&call);
-                self.ended.push(call);
+            Some((call, Arrival::Response(disconnect))) => {
+                self.end_call(call, (disconnect, None), engine.now(), metrics)
             }
             None => {}
         }
@@ -380,6 +438,9 @@ impl Application {
                 let outcome = response.and_then(|response| self.reply(number, response, engine));
                 self.finish(number, outcome, engine.now());
             }
+            server::Event::UpdateRead(numbers, _, record) => {
+                self.history.record_read(numbers[0], &record);
+            }
             _ => {}
         }
     }
@@ -407,14 +468,44 @@ impl Application {
     }
 
     fn finish(&mut self, number: u32, outcome: ApiResult<Success>, now: Instant) {
-        self.history.record_outcome(number, outcome);
+        self.history.record_outcome(number, outcome, now);
         self.unblocked.extend(self.successors.remove(&number));
-        let delay = self.history.entry(number).call.transit.response_micros;
         let (call, open) = self.open_call(number);
         open.unfinished -= 1;
-        if open.unfinished == 0 {
-            let arrival = now + Duration::from_micros(delay.into());
-            self.in_transit.insert((arrival, call), Arrival::ToClient);
+        if open.unfinished > 0 {
+            return;
+        }
+        if self.is_awaited(call) {
+            (self.connections).send_response(call, &self.history.entry(call).call, now);
+        } else {
+            self.open_calls.remove(&call);
+        }
+    }
+
+    fn is_awaited(&self, call: u32) -> bool {
+        self.open_calls.contains_key(&call) && self.history.entry(call).ended.is_none()
+    }
+
+    /// Ends a call for its client.
+    fn end_call(
+        &mut self,
+        call: u32,
+        (disconnect, abandonment): (Option<Disconnect>, Option<Abandonment>),
+        now: Instant,
+        metrics: &mut Metrics,
+    ) {
+        let was_received = disconnect.is_none() && abandonment.is_none();
+        for number in self.operations_of(call) {
+            (self.history).record_ended(number, now, disconnect, abandonment);
+            let entry = self.history.entry(number);
+            let ok = was_received && matches!(entry.outcome, Some(Ok(_)));
+            metrics.count_request(ok, now.since(entry.sent));
+        }
+        if self.open_call(call).1.unfinished == 0 {
+            self.open_calls.remove(&call);
+        }
+        if abandonment.is_none() {
+            self.ended.push(call);
         }
     }
 

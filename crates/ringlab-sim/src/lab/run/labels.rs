@@ -4,7 +4,7 @@ use ringlab_core::ring::NodeId;
 
 use crate::engine::Engine;
 use crate::engine::protocol::{Command, Fault, NewNode, Request, Setting};
-use crate::lab::protocol::{Action, Fate, MarkerKind, Skew, Workload};
+use crate::lab::protocol::{Action, ClientFault, Fate, MarkerKind, Skew, Workload};
 
 /// Maximum number of characters of a key or value in a label.
 const CHARS_MAX: usize = 32;
@@ -25,6 +25,14 @@ pub(crate) fn describe(action: &Action, engine: &Engine) -> (String, Option<Mark
         Action::Decide(_, Fate::Drop) => ("Drop a message".to_owned(), Fault),
         Action::Release => return ("Deliver all messages".to_owned(), None),
         Action::Call(call) => return (format!("Request by {}", call.client), None),
+        Action::Abandon(number) => return (format!("Give up on request #{number}"), None),
+        Action::Client(client, fault) => match fault {
+            ClientFault::Disconnect => (format!("Disconnect {client}"), Fault),
+            ClientFault::Delay(0) => (format!("Stop delaying {client}"), Recovery),
+            ClientFault::Delay(ms) => (format!("Delay {client} by {ms} ms"), Fault),
+            ClientFault::Reconnect => (format!("Reconnect {client}"), Recovery),
+            ClientFault::Crash { .. } => (format!("Crash {client}"), Fault),
+        },
         Action::Fail(_) => ("The test fails".to_owned(), Fault),
         Action::Command(Command::Fault(fault)) => describe_fault(fault, engine),
         Action::Command(command) => (command_label(command, engine), Change),

@@ -28,6 +28,20 @@ pub enum ChosenFault {
     Remove(String),
 }
 
+/// A fault that a test asks for in one of its clients.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ChosenClientFault {
+    /// Stops the client. The seed decides whether its requests in flight still arrive.
+    Crash,
+    /// Breaks its open connections, and refuses new ones.
+    Disconnect,
+    /// Delays each further request and response by this many milliseconds.
+    Delay(u32),
+    /// Ends a disconnection and a delay.
+    Reconnect,
+}
+
 /// What the test has chosen so far.
 #[derive(Debug)]
 pub(super) struct Choices {

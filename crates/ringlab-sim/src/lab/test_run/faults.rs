@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::engine::Engine;
 use crate::engine::protocol::Fault;
-use crate::lab::protocol::{Action, Disconnect, Transit};
+use crate::lab::protocol::{Action, ClientFault, Disconnect, Transit};
 use crate::world::random::SimRng;
 
 const LATENCY_MICROS_MIN: u32 = 200;
@@ -29,6 +29,8 @@ const OUTAGE_MAX: Duration = Duration::from_secs(3);
 /// could start another outage, and no number of retries would be enough.
 const BURST_MAX: u32 = 4;
 const CALM: Duration = Duration::from_secs(3);
+/// About the time that the cluster spends on a request.
+const SERVICE_MICROS: u32 = 4_000;
 const LOSS_PERCENT: [u32; 3] = [5, 15, 40];
 
 /// A kind of fault that strikes at random while requests are in flight.
@@ -46,16 +48,20 @@ pub enum FaultKind {
     Crash,
     /// A client's connection that is refused, or breaks before or after the server has the request.
     Disconnect,
+    /// A client that crashes while it runs [a task of its own](crate::Client::spawn). Other clients are spared.
+    #[serde(rename = "clientCrash")]
+    ClientCrash,
 }
 
 impl FaultKind {
     /// Every kind.
-    pub const ALL: [Self; 5] = [
+    pub const ALL: [Self; 6] = [
         Self::Delay,
         Self::Loss,
         Self::Partition,
         Self::Crash,
         Self::Disconnect,
+        Self::ClientCrash,
     ];
 }
 
@@ -89,8 +95,9 @@ impl FaultSchedule {
         }
     }
 
-    /// Decides the transit of a call that is sent now, and plans the faults that it meets.
-    pub(super) fn plan_call(&mut self, engine: &Engine) -> Transit {
+    /// Decides the transit of a call that is sent now, and plans the faults that it meets. `client` is
+    /// its sender, if that may crash.
+    pub(super) fn plan_call(&mut self, client: Option<&str>, engine: &Engine) -> Transit {
         let now = engine.now();
         let mut transit = Transit {
             request_micros: self.latency(),
@@ -99,7 +106,7 @@ impl FaultSchedule {
         };
         let arrival = now + Duration::from_micros(transit.request_micros.into());
         for kind in self.kinds.clone() {
-            if !self.strikes() {
+            if kind == FaultKind::ClientCrash && client.is_none() || !self.strikes() {
                 continue;
             }
             if kind == FaultKind::Disconnect {
@@ -114,7 +121,10 @@ impl FaultSchedule {
             } else if kind == FaultKind::Delay {
                 self.plan_fault(kind, arrival, engine);
             } else if now >= self.calm_until {
-                self.plan_fault(kind, arrival, engine);
+                match client.filter(|_| kind == FaultKind::ClientCrash) {
+                    Some(client) => self.plan_crash(client, transit, now),
+                    None => self.plan_fault(kind, arrival, engine),
+                }
                 self.count_outage();
             }
         }
@@ -138,6 +148,20 @@ impl FaultSchedule {
     pub(super) fn stop(&mut self) -> bool {
         self.kinds.clear();
         !std::mem::take(&mut self.planned).is_empty()
+    }
+
+    /// Decides what a crash of a client does to its requests.
+    pub(super) fn client_crash(&mut self) -> ClientFault {
+        let loses_requests = self.rng.up_to(1) == 0;
+        ClientFault::Crash { loses_requests }
+    }
+
+    /// Plans a crash between the sending of a call and about the time of its response.
+    fn plan_crash(&mut self, client: &str, transit: Transit, now: Instant) {
+        let round_trip = transit.request_micros + SERVICE_MICROS + transit.response_micros;
+        let at = now + Duration::from_micros(self.rng.up_to(round_trip).into());
+        let crash = Action::Client(client.to_owned(), self.client_crash());
+        self.planned.insert((at, FaultKind::ClientCrash), crash);
     }
 
     fn count_outage(&mut self) {
@@ -199,9 +223,9 @@ impl FaultSchedule {
                 Fault::Restart(node).into(),
                 OUTAGE_MAX,
             ),
-            FaultKind::Disconnect => return,
+            FaultKind::Disconnect | FaultKind::ClientCrash => return,
         };
-        let starts = arrival + Duration::from_micros(self.rng.up_to(4_000).into());
+        let starts = arrival + Duration::from_micros(self.rng.up_to(SERVICE_MICROS).into());
         let ends = starts + Duration::from_micros(1 + u64::from(self.rng.micros_up_to(longest)));
         self.planned.insert((starts, kind), start);
         self.planned.insert((ends, kind), end);

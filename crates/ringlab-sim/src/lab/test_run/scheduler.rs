@@ -9,7 +9,7 @@ use ringlab_core::internal::sorted::{SortedMap, SortedSet};
 use ringlab_core::time::Instant;
 use serde::Serialize;
 
-use super::{TestError, TestRun};
+use super::{ChosenClientFault, TestError, TestRun};
 use crate::lab::protocol::{Operation, Response};
 use crate::world::random::SimRng;
 
@@ -31,6 +31,10 @@ pub struct Scheduler {
     timers_set: u64,
     timers_fired: u32,
     awaited: SortedSet<u32>,
+    /// The calls that the test has stopped waiting for. They are recorded only if it goes on, because its
+    /// end drops all that it has left.
+    abandoned: Vec<u32>,
+    last_crashed: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -40,7 +44,7 @@ enum Timer {
     Settle(Instant),
 }
 
-/// Something that a test has waited for.
+/// Something that a test has waited for, or must hear of.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
 pub enum Wakeup {
@@ -48,6 +52,8 @@ pub enum Wakeup {
     Response(Response),
     /// The timer with this id.
     Timer(u64),
+    /// The client with this name has crashed at random, so the test must stop its tasks.
+    Crash(String),
 }
 
 impl Scheduler {
@@ -62,6 +68,8 @@ impl Scheduler {
             timers_set: 0,
             timers_fired: 0,
             awaited: SortedSet::new(),
+            abandoned: Vec::new(),
+            last_crashed: None,
         }
     }
 
@@ -83,7 +91,27 @@ impl Scheduler {
 
     /// Stops waiting for a response. The cluster still runs the call.
     pub fn abandon(&mut self, number: u32) {
-        self.awaited.remove(&number);
+        if self.awaited.remove(&number) {
+            self.abandoned.push(number);
+        }
+    }
+
+    /// Injects a fault into a client now. After a crash, the test must stop the client's tasks.
+    ///
+    /// # Errors
+    ///
+    /// Fails if no such client has connected, the delay is too long, or the run cannot record the fault.
+    pub fn inject_client(
+        &mut self,
+        client: &str,
+        fault: ChosenClientFault,
+    ) -> Result<(), TestError> {
+        self.record_abandoned()?;
+        self.run.inject_client(client, fault)?;
+        if fault == ChosenClientFault::Crash {
+            self.forget_calls(client);
+        }
+        Ok(())
     }
 
     /// Sets a timer, and returns its id.
@@ -114,11 +142,13 @@ impl Scheduler {
     ///
     /// Fails if there is none, or the run exceeds a limit first.
     pub fn advance(&mut self) -> Result<Wakeup, TestError> {
+        self.record_abandoned()?;
         let end = Instant::ZERO + self.time_limit;
         loop {
             let next = self.timers.first_key_value().map(|(&(at, _), _)| at);
             if next.is_none() && self.awaited.is_empty() {
-                return Err(TestError::Stuck);
+                let crashed = self.last_crashed.clone();
+                return Err(crashed.map_or(TestError::Stuck, TestError::StuckAfterCrash));
             }
             let due = next.filter(|&at| at <= end);
             if (due.is_some() || !self.awaited.is_empty())
@@ -127,12 +157,26 @@ impl Scheduler {
                 if self.awaited.remove(&response.number) {
                     return Ok(Wakeup::Response(response));
                 }
+            } else if let Some(client) = self.run.crashed.take() {
+                self.forget_calls(&client);
+                return Ok(Wakeup::Crash(client));
             } else if due.is_none() {
                 return Err(TestError::TimeLimit(self.time_limit));
             } else if let Some(id) = self.fire_timer()? {
                 return Ok(Wakeup::Timer(id));
             }
         }
+    }
+
+    fn record_abandoned(&mut self) -> Result<(), TestError> {
+        let mut calls = self.abandoned.drain(..);
+        Ok(calls.try_for_each(|call| self.run.abandon(call))?)
+    }
+
+    /// Stops waiting for the calls of a client that has crashed.
+    fn forget_calls(&mut self, client: &str) {
+        (self.awaited).retain(|&call| self.run.client_of(call) != client);
+        self.last_crashed = Some(client.to_owned());
     }
 
     /// Returns the id of the first timer, unless that has to repeat.

@@ -53,7 +53,6 @@ fn watch_everything(node: NodeId) -> Watch {
         window: Some(TokenRange::whole(token(b""))),
         overlay: Some(1),
         sample: true,
-        followed: Vec::new(),
         past_change: Some(1),
         trees: Some(node),
         gossip: Some(node),

@@ -40,8 +40,9 @@ fn replay(run: &TestRun) -> Lab {
     Lab::open(Link::from_fragment(&fragment).unwrap(), keyspace(0)).unwrap()
 }
 
-fn report(lab: &mut Lab) -> TestReport {
-    lab.frame(&Watch::default()).test.unwrap()
+fn report(lab: &mut Lab) -> TestHistory {
+    lab.frame(&Watch::default());
+    lab.test_history()
 }
 
 #[test]
@@ -108,23 +109,25 @@ fn only_a_write_over_an_unread_version_is_a_lost_update() {
     ] {
         call(&mut run, client, operation);
     }
-    let report = report(&mut replay(&run));
+    let mut lab = replay(&run);
+    let report = report(&mut lab);
     let replaced: Vec<_> = report
         .operations
         .iter()
         .map(|summary| &summary.replaced[..])
         .collect();
     assert_eq!(replaced, [&[][..], &[1], &[], &[], &[2], &[5], &[6], &[]]);
-    let [LostUpdate { read, lost, write }] = &report.lost_updates[..] else {
-        panic!("{:?}", report.lost_updates);
-    };
-    assert_eq!((read.number, lost.number, write.number), (4, 6, 7));
+    let (read, lost, write) = (4, 6, 7);
+    assert_eq!(
+        report.findings(),
+        [Finding::LostUpdate { read, lost, write }]
+    );
     assert_eq!(
         report.operations[7].found,
         [("over hers".to_owned(), Some(7))]
     );
     assert_eq!(
-        report.sequence.unwrap().messages.last().unwrap().label,
+        lab.test_sequence(8).unwrap().messages.last().unwrap().label,
         "\"over hers\""
     );
 }
@@ -143,14 +146,11 @@ fn a_rebuild_ends_the_calls_in_flight_and_frees_their_keys() {
         operation: Some(1),
         ..Watch::default()
     };
-    while lab.frame(&first).test.unwrap().sequence.is_none() {
+    while lab.frame(&first).test.unwrap().selected.is_none() {
         lab.control(Control::Step);
     }
-    let operations = lab
-        .then(Command::VirtualNodes(4), 1)
-        .test
-        .unwrap()
-        .operations;
+    lab.then(Command::VirtualNodes(4), 1);
+    let operations = lab.test_history().operations;
     assert_eq!(operations[0].error.as_ref().unwrap().code, "timeout");
     assert_eq!(operations[2].found[0].0, "milk");
 }
@@ -187,15 +187,15 @@ fn a_coordinator_that_crashes_fails_its_write_and_frees_the_key() {
         ..Watch::default()
     };
     let Party::Node(coordinator) = (loop {
-        match lab.frame(&first).test.unwrap().sequence {
-            Some(sequence) => break sequence.messages[0].to,
+        match lab.frame(&first).test.unwrap().selected {
+            Some(traced) => break traced.sequence.messages[0].to,
             None => lab.control(Control::Step),
         };
     }) else {
         panic!("a request goes to a node");
     };
-    let frame = lab.then(Fault::Crash(coordinator), 1);
-    let operations = frame.test.unwrap().operations;
+    lab.then(Fault::Crash(coordinator), 1);
+    let operations = lab.test_history().operations;
     let error = operations[0].error.as_ref().unwrap();
     assert_eq!((error.status, error.may_be_stored), (504, true));
     assert_eq!(operations[2].found[0].0, "milk");
@@ -243,7 +243,11 @@ fn the_report_shows_conditions_and_the_values_that_expired() {
     let operations = report(&mut replay(&run)).operations;
     let facts = operations.iter().map(|operation| {
         let deadline = operation.expires_at.map(|at| at.0 / 1_000_000);
-        (operation.condition, deadline, operation.has_expired)
+        (
+            operation.condition,
+            deadline,
+            operation.expiry(at(9)).is_some(),
+        )
     });
     let absent = Some(WriteCondition::Absent);
     assert_eq!(
@@ -255,22 +259,4 @@ fn the_report_shows_conditions_and_the_values_that_expired() {
             (Some(WriteCondition::Unchanged), None, false),
         ]
     );
-}
-
-#[test]
-fn the_report_interleaves_the_followed_keys() {
-    let mut run = start_run(1, &[]);
-    for key in ["lock", "cart", "theme", "lock", "cart"] {
-        let key = key.into();
-        call(&mut run, "ada", Operation { key, ..read() });
-    }
-    let watch = Watch {
-        followed: vec![1, 99],
-        ..Watch::default()
-    };
-    let report = replay(&run).frame(&watch).test.unwrap();
-    let keys = report.operations.iter().map(|operation| &operation.key);
-    assert!(keys.eq(["lock", "cart", "lock", "cart"]));
-    let followed = report.keys.iter().map(|key| key.followed_by);
-    assert!(followed.eq([None, Some(1), None]));
 }

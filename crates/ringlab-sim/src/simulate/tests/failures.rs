@@ -9,6 +9,7 @@ use std::task::Poll;
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
+use crate::lab::protocol::Finding;
 
 /// Lets two clients append to one key, and fails unless it ends up with both items.
 async fn share_cart(
@@ -53,7 +54,10 @@ fn a_failed_assertion_gives_the_seed_and_the_replay_of_a_lost_update() {
         "{message}"
     );
     assert!(message.ends_with(failure.link().unwrap()), "{message}");
-    assert_eq!(replay(&failure).test.unwrap().lost_updates.len(), 1);
+    assert!(matches!(
+        replay(&failure).test_history().findings()[..],
+        [Finding::LostUpdate { .. }]
+    ));
 
     let again = try_simulate(Options::new().seed(seed), racy).unwrap_err();
     assert_eq!(again.link(), failure.link());
@@ -79,7 +83,7 @@ fn the_replay_of_a_returned_error_opens_at_its_request() {
             .unwrap()
             .starts_with("https://example.org/lab/#v")
     );
-    assert_eq!(replay(&failure).test.unwrap().selected, 2);
+    assert_eq!(replay(&failure).test_history().likely_cause(&[]), Some(2));
 }
 
 #[test]

@@ -143,7 +143,11 @@ fn a_link_replays_the_chosen_faults() {
         sim.restart("node-1");
         Err("sold out".into())
     });
-    let markers = replay(&failure.unwrap_err()).series.unwrap().markers;
+    let markers = replay(&failure.unwrap_err())
+        .frame(&Watch::default())
+        .series
+        .unwrap()
+        .markers;
     assert_eq!(
         Vec::from_iter(markers.iter().map(|marker| &marker.label)),
         [

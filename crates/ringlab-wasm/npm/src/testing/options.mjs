@@ -20,7 +20,7 @@ const OPTIONS = [
   'dashboard',
   'directory',
 ];
-const FAULTS = ['delay', 'loss', 'partition', 'crash', 'disconnect'];
+const FAULTS = ['delay', 'loss', 'partition', 'crash', 'disconnect', 'clientCrash'];
 const U32_MAX = 0xffff_ffff;
 const NODES_MAX = 100;
 const DAY_MS = 86_400_000;

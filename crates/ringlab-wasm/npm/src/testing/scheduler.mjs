@@ -5,8 +5,10 @@
 import { RingError, attempt } from '../errors.mjs';
 import { intercept } from './globals.mjs';
 import { inAdjacentTasks } from '../host.mjs';
+import { ClientProcess } from './process.mjs';
+import { catchRejections } from './rejections.mjs';
 
-/** @import { ChosenFault, RawOperation, RawResponse, TestRun } from '#wasm' */
+/** @import { ChosenClientFault, ChosenFault, RawOperation, RawResponse, TestRun } from '#wasm' */
 /** @import { Interceptor } from './globals.mjs' */
 
 /**
@@ -26,6 +28,8 @@ export class Scheduler {
   #timers = new Map();
   /** @type {Map<number, (response: RawResponse) => void>} */
   #awaited = new Map();
+  /** @type {Map<string, ClientProcess>} The current process of each client's name. */
+  #processes = new Map();
   #isInTurn = false;
   #hasEnded = false;
   /** Whether `run` has returned, after which the cluster is freed. */
@@ -92,6 +96,36 @@ export class Scheduler {
   }
 
   /**
+   * Gives the process of the clients with this name.
+   * @param {string} name
+   */
+  connect(name) {
+    this.use((cluster) => cluster.connect(name));
+    const process = this.#processes.get(name) ?? new ClientProcess(name);
+    this.#processes.set(name, process);
+    return process;
+  }
+
+  /**
+   * @param {string} name
+   * @param {ChosenClientFault} fault
+   */
+  injectClient(name, fault) {
+    this.#guard(() => this.use((cluster) => cluster.injectClient(name, fault)));
+    if (fault === 'crash') this.#crash(name);
+  }
+
+  /**
+   * Fails the test with the error of one of its tasks, even if it has ended in this turn.
+   * @param {unknown} cause
+   */
+  fail = (cause) => {
+    this.checkTurn();
+    this.#failure ??= { code: 'test_failed', cause };
+    this.#hasEnded = true;
+  };
+
+  /**
    * Ends the faults, and calls `onRecovery` once the cluster has recovered.
    * @param {() => void} onRecovery
    */
@@ -102,30 +136,41 @@ export class Scheduler {
   }
 
   /**
-   * Calls `fire` after virtual milliseconds, and gives a function that cancels this.
+   * Calls `fire` after virtual milliseconds, and gives a function that cancels this. So does a crash of `owner`.
    * @param {number} ms
    * @param {() => void} fire
+   * @param {ClientProcess} [owner]
    */
-  setTimer(ms, fire) {
-    if (this.#failure) return () => {};
+  setTimer(ms, fire, owner) {
+    const task = ClientProcess.current();
+    const process = owner ?? task;
+    if (this.#failure || process?.hasCrashed) return () => {};
     const id = this.use((cluster) => cluster.setTimer(Math.ceil(ms * 1000)));
-    this.#timers.set(id, fire);
-    return () => {
+    const cancel = () => {
+      forget?.();
       if (this.#timers.delete(id) && !this.#isClosed) this.#cluster.cancelTimer(id);
     };
+    const forget = process?.onCrash(cancel);
+    this.#timers.set(id, () => {
+      forget?.();
+      if (task) task.run(fire);
+      else fire();
+    });
+    return cancel;
   }
 
   /**
    * Sends a call, and gives the number of its first operation. Once the run has failed, the call never
-   * ends, because an error would keep a retry loop running.
-   * @param {string} client
+   * ends, because an error would keep a retry loop running. Nor does the call of a client that has crashed.
+   * @param {ClientProcess} client
    * @param {RawOperation[]} operations
    * @param {(response: RawResponse) => void} onResponse
    */
   send(client, operations, onResponse) {
-    const number = this.#failure
-      ? undefined
-      : this.#guard(() => this.use((cluster) => cluster.send(client, operations)));
+    const number =
+      this.#failure || client.hasCrashed
+        ? undefined
+        : this.#guard(() => this.use((cluster) => cluster.send(client.name, operations)));
     if (number === undefined) return 0;
     this.#awaited.set(number, onResponse);
     return number;
@@ -153,10 +198,12 @@ export class Scheduler {
   #turn(event, interceptor) {
     return new Promise((resolve) => {
       let restoreGlobals = () => {};
+      let restoreListeners = () => {};
       inAdjacentTasks(
         () => {
           this.#isInTurn = true;
           restoreGlobals = intercept(interceptor);
+          restoreListeners = catchRejections(this.fail);
           try {
             if (!this.#hasEnded) event();
           } catch (cause) {
@@ -166,6 +213,7 @@ export class Scheduler {
         },
         () => {
           restoreGlobals();
+          restoreListeners();
           this.#isInTurn = false;
           resolve();
         },
@@ -176,6 +224,7 @@ export class Scheduler {
   /** Advances the clock to the next event that the test waits for, and gives the function that delivers it. */
   #nextEvent() {
     const event = this.#cluster.advance();
+    if (typeof event === 'string') return () => this.#crash(event);
     if (typeof event === 'number') {
       const fire = this.#timers.get(event);
       this.#timers.delete(event);
@@ -184,6 +233,13 @@ export class Scheduler {
     const deliver = this.#awaited.get(event.number);
     this.#awaited.delete(event.number);
     return () => deliver?.(event);
+  }
+
+  /** @param {string} name */
+  #crash(name) {
+    const process = this.#processes.get(name);
+    this.#processes.delete(name);
+    process?.crash();
   }
 
   /**
@@ -196,10 +252,12 @@ export class Scheduler {
       return attempt(action);
     } catch (error) {
       if (!(error instanceof RingError)) throw error;
-      // The first two codes never reach the test, so the declarations leave them out.
+      // The first three codes never reach the test, so the declarations leave them out.
       switch (/** @type {string} */ (error.code)) {
         case 'STUCK':
           return this.#end({ code: 'outside_simulation', reason: `${error.message}. ${ADVICE}` });
+        case 'STUCK_AFTER_CRASH':
+          return this.#end({ code: 'outside_simulation', reason: error.message });
         case 'TIME_LIMIT':
           return this.#end({ code: 'limit_exceeded', reason: `${error.message}, or raise \`timeLimit\`` });
         case 'FULL':

@@ -2,24 +2,20 @@
 
 import { TestRun } from '#wasm';
 
-import { Client } from '../client/client.mjs';
 import { ClientError, invalidArgument } from '../client/errors.mjs';
-import { encoder } from '../client/text.mjs';
 import { attempt, wrong } from '../errors.mjs';
 import { ready } from '../instance.mjs';
+import { clientFunctions } from './clients.mjs';
 import { chosenFaults } from './faults.mjs';
 import { describe, simulationError } from './failure.mjs';
 import { parseOptions } from './options.mjs';
 import { Scheduler } from './scheduler.mjs';
 import { realTime, virtualTime } from './timers.mjs';
-import { SimulatedTransport } from './transport.mjs';
 
 /** @import * as api from '../testing.js' */
 /** @import { Failure } from '../client/transport.js' */
 /** @import { Options } from './options.mjs' */
 /** @import { RealTimeUses } from './timers.mjs' */
-
-const NAME_BYTES_MAX = 64;
 
 /** @type {typeof api.simulate} */
 export async function simulate(test, given) {
@@ -83,7 +79,6 @@ async function runSeed(test, seed, { nodes, faults, processes, settings, virtual
  * @returns {api.Simulation}
  */
 function createSimulation(scheduler, seed, onRequestEnd) {
-  let clients = 0;
   /** @type {api.Simulation['sleep']} */
   const sleep = (ms) =>
     new Promise((resolve) => {
@@ -96,25 +91,7 @@ function createSimulation(scheduler, seed, onRequestEnd) {
     sleep,
     now: () => scheduler.now(),
     random: () => scheduler.use((cluster) => cluster.random()),
-    /**
-     * @param {import('../client.js').ClientOptions<any> & { name?: string }} [given]
-     * @returns {import('../client.js').Client<any>}
-     */
-    connect(given = {}) {
-      if (typeof given !== 'object' || given === null) {
-        throw invalidArgument(
-          "the argument of a simulation's connect",
-          'an object of options, such as { name: "phone" }',
-          given,
-        );
-      }
-      clients += 1;
-      const { name = `client-${clients}`, ...options } = given;
-      if (typeof name !== 'string' || name === '' || encoder.encode(name).length > NAME_BYTES_MAX) {
-        throw invalidArgument('name', `a string of 1 to ${NAME_BYTES_MAX} bytes`, name);
-      }
-      return new Client(new SimulatedTransport(scheduler, name, onRequestEnd), options);
-    },
+    ...clientFunctions(scheduler, onRequestEnd),
     ...chosenFaults(scheduler),
     heal: () => new Promise((resolve) => scheduler.heal(resolve)),
   };

@@ -6,6 +6,7 @@ import { lenientDecoder } from '../client/text.mjs';
 
 /** @import { RawOperation, RawResponse, RawResult } from '#wasm' */
 /** @import { Failed, Failure, Operation, Request, Result, Success, Transport } from '../client/transport.js' */
+/** @import { ClientProcess } from './process.mjs' */
 /** @import { Scheduler } from './scheduler.mjs' */
 
 /** What the server sends as Retry-After with a 503. */
@@ -25,7 +26,7 @@ export class SimulatedTransport {
 
   /**
    * @param {Scheduler} scheduler
-   * @param {string} client The name to show in the dashboard.
+   * @param {ClientProcess} client
    * @param {(operation: number, failure: Failure | undefined) => void} onEnd
    *   Told of each request that ends, by its first failed operation or else its first.
    */
@@ -131,9 +132,9 @@ export class SimulatedTransport {
   #expire(ms, signal, onExpiry) {
     const expire = () => {
       cancel();
-      if (this.#scheduler.checkTurn()) onExpiry();
+      if (this.#scheduler.checkTurn() && !this.#client.hasCrashed) onExpiry();
     };
-    const cancelTimer = ms === Infinity ? undefined : this.#scheduler.setTimer(ms, expire);
+    const cancelTimer = ms === Infinity ? undefined : this.#scheduler.setTimer(ms, expire, this.#client);
     const cancel = () => {
       cancelTimer?.();
       signal?.removeEventListener('abort', expire);

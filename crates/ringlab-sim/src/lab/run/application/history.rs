@@ -12,7 +12,7 @@ use ringlab_core::time::Instant;
 
 use super::encoding::to_simulated_time;
 use crate::engine::Engine;
-use crate::lab::protocol::{Call, Operation};
+use crate::lab::protocol::{Abandonment, Call, Disconnect, Operation, OperationKind};
 
 /// How many of a key's latest writes are searched for those that a new one replaces.
 const WRITES_SEARCHED: usize = 64;
@@ -23,6 +23,8 @@ pub(super) struct History {
     /// Operation `n` is at index `n - 1`.
     entries: Vec<Rc<Entry>>,
     keys: BTreeMap<Rc<[u8]>, Rc<KeyHistory>>,
+    /// The number of changes so far.
+    revision: u32,
 }
 
 /// An operation and what has become of it.
@@ -31,12 +33,26 @@ pub(super) struct Entry {
     pub(super) call: Rc<Call>,
     /// The operation's position in the call.
     pub(super) index: u32,
+    /// The number of the key's first operation.
+    pub(super) key_id: u32,
     pub(super) sent: Instant,
-    /// When the client received the response, or saw the connection fail.
+    /// When the client received the response, saw the connection fail, or stopped waiting.
     pub(super) ended: Option<Instant>,
+    pub(super) disconnect: Option<Disconnect>,
+    pub(super) abandonment: Option<Abandonment>,
+    /// When the server had the outcome.
+    pub(super) finished: Option<Instant>,
     pub(super) outcome: Option<ApiResult<Success>>,
     /// The last get of the key that the client had completed when it sent this operation.
     pub(super) last_read: Option<u32>,
+    /// The key's newest write that any client had seen when this operation was sent.
+    newest_seen: Option<Sighting>,
+    /// If this read lacks that write: the operation that saw it, and the write.
+    pub(super) missed: Option<(u32, u32)>,
+    /// The write of each version that this read found.
+    pub(super) writers: Vec<Option<u32>>,
+    /// The first operation whose read found this write.
+    pub(super) first_seen_by: Option<u32>,
     /// The dot that a replica gave to this write.
     dot: Option<Dot>,
     /// The writes that this one superseded directly.
@@ -59,14 +75,23 @@ pub(crate) enum Success {
     Unchanged,
 }
 
+/// A write that a client has made or read.
+#[derive(Clone, Copy, Debug)]
+struct Sighting {
+    /// Its index in [`KeyHistory::writes`].
+    position: usize,
+    /// The operation whose response showed it.
+    witness: u32,
+}
+
 #[derive(Clone, Debug, Default)]
-pub(super) struct KeyHistory {
-    pub(super) operations: Vec<u32>,
+struct KeyHistory {
+    /// The number of its first operation.
+    first: Option<u32>,
     /// The writes, in the order in which they got their dots.
     writes: Vec<(Dot, u32)>,
     last_reads: SortedMap<String, u32>,
-    /// The writes whose [`Entry::lost`] is not empty.
-    pub(super) overwrites: Vec<u32>,
+    newest_seen: Option<Sighting>,
 }
 
 impl Entry {
@@ -92,9 +117,14 @@ impl Success {
 }
 
 impl KeyHistory {
-    pub(super) fn writer_of(&self, dot: Dot) -> Option<u32> {
-        let write = self.writes.iter().rfind(|(other, _)| *other == dot);
-        write.map(|&(_, number)| number)
+    fn position_of(&self, dot: Dot) -> Option<usize> {
+        self.writes.iter().rposition(|(other, _)| *other == dot)
+    }
+
+    /// Returns the position of the latest write that `record` has a version of.
+    fn newest_in(&self, record: &Siblings) -> Option<usize> {
+        let versions = record.versions().iter();
+        versions.filter_map(|it| self.position_of(it.dot)).max()
     }
 }
 
@@ -108,12 +138,12 @@ impl History {
         &self.entries[number as usize - 1]
     }
 
-    pub(super) fn keys(&self) -> impl Iterator<Item = (&[u8], &KeyHistory)> {
-        self.keys.iter().map(|(key, history)| (&**key, &**history))
+    pub(super) const fn revision(&self) -> u32 {
+        self.revision
     }
 
     /// Returns the history of an operation's key.
-    pub(super) fn key_of(&self, number: u32) -> &KeyHistory {
+    fn key_of(&self, number: u32) -> &KeyHistory {
         &self.keys[&self.entry(number).operation().key[..]]
     }
 
@@ -127,14 +157,22 @@ impl History {
         for (index, operation) in (0..).zip(&call.operations) {
             let number = self.latest() + 1;
             let key = Rc::make_mut(self.keys.entry(operation.key[..].into()).or_default());
-            key.operations.push(number);
+            self.revision += 1;
             self.entries.push(Rc::new(Entry {
                 call: call.clone(),
                 index,
+                key_id: *key.first.get_or_insert(number),
                 sent: now,
                 ended: None,
+                disconnect: None,
+                abandonment: None,
+                finished: None,
                 outcome: None,
                 last_read: key.last_reads.get(&call.client).copied(),
+                newest_seen: key.newest_seen,
+                missed: None,
+                writers: Vec::new(),
+                first_seen_by: None,
                 dot: None,
                 replaced: Vec::new(),
                 lost: Vec::new(),
@@ -175,9 +213,6 @@ impl History {
         replaced.dedup();
         let mut lost = replaced.clone();
         lost.retain(|&other| self.is_lost_update(self.entry(other), write));
-        if !lost.is_empty() && write.lost.is_empty() {
-            self.key_mut(number).overwrites.push(number);
-        }
         for &other in &replaced {
             self.entry_mut(other).replaced_at.get_or_insert(now);
         }
@@ -186,18 +221,76 @@ impl History {
         (write.replaced, write.lost) = (replaced, lost);
     }
 
-    pub(super) fn record_outcome(&mut self, number: u32, outcome: ApiResult<Success>) {
-        self.entry_mut(number).outcome = Some(outcome);
+    /// Notes that an operation has read `record`, and returns the write of each version.
+    pub(super) fn record_read(&mut self, number: u32, record: &Siblings) -> Vec<Option<u32>> {
+        let key = self.key_of(number);
+        let writer = |dot| Some(key.writes[key.position_of(dot)?].1);
+        let writers = Vec::from_iter(record.versions().iter().map(|it| writer(it.dot)));
+        for &writer in writers.iter().flatten() {
+            if writer != number && self.entry(writer).first_seen_by.is_none() {
+                self.entry_mut(writer).first_seen_by = Some(number);
+            }
+        }
+        writers
     }
 
-    pub(super) fn record_ended(&mut self, number: u32, now: Instant) {
-        let entry = self.entry_mut(number);
-        entry.ended = Some(now);
-        let was_received = entry.call.transit.disconnect.is_none() && entry.record().is_some();
-        if !entry.operation().op.is_write() && was_received {
-            let client = entry.call.client.clone();
-            self.key_mut(number).last_reads.insert(client, number);
+    pub(super) fn record_outcome(
+        &mut self,
+        number: u32,
+        outcome: ApiResult<Success>,
+        now: Instant,
+    ) {
+        if let Ok(Success::Record(record, _)) = &outcome
+            && !self.entry(number).operation().op.is_write()
+        {
+            let found = (
+                self.record_read(number, record),
+                self.missed(number, record),
+            );
+            let entry = self.entry_mut(number);
+            (entry.writers, entry.missed) = found;
         }
+        let entry = self.entry_mut(number);
+        (entry.outcome, entry.finished) = (Some(outcome), Some(now));
+    }
+
+    pub(super) fn record_ended(
+        &mut self,
+        number: u32,
+        now: Instant,
+        disconnect: Option<Disconnect>,
+        abandonment: Option<Abandonment>,
+    ) {
+        let entry = self.entry_mut(number);
+        (entry.ended, entry.disconnect, entry.abandonment) = (Some(now), disconnect, abandonment);
+        let entry = self.entries[number as usize - 1].clone();
+        let (Some(record), None, None) = (entry.record(), disconnect, abandonment) else {
+            return;
+        };
+        let key = self.key_mut(number);
+        if !entry.operation().op.is_write() {
+            key.last_reads.insert(entry.call.client.clone(), number);
+        }
+        if let Some(position) = key.newest_in(record)
+            && key.newest_seen.is_none_or(|seen| seen.position < position)
+        {
+            let witness = number;
+            key.newest_seen = Some(Sighting { position, witness });
+        }
+    }
+
+    /// Returns the witness and the write, if a read has found only older versions than a client had seen.
+    fn missed(&self, read: u32, record: &Siblings) -> Option<(u32, u32)> {
+        let (seen, key) = (self.entry(read).newest_seen?, self.key_of(read));
+        let (dot, write) = key.writes[seen.position];
+        // A deleted or expired value may have left no trace.
+        let newer = self.entry(write);
+        let may_be_gone = newer.deadline.is_some()
+            || newer.replaced_at.is_some()
+            || newer.operation().op == OperationKind::Delete;
+        let is_purged = may_be_gone && record.values().next().is_none();
+        let is_older = !record.knows(dot) && key.newest_in(record) < Some(seen.position);
+        (is_older && !is_purged).then_some((seen.witness, write))
     }
 
     /// Returns whether `write` is a plain write by a client that had read the key, but had neither
@@ -221,6 +314,7 @@ impl History {
     }
 
     fn entry_mut(&mut self, number: u32) -> &mut Entry {
+        self.revision += 1;
         Rc::make_mut(&mut self.entries[number as usize - 1])
     }
 

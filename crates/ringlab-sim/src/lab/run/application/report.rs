@@ -1,150 +1,119 @@
-//! Summarizes the operations on a few keys for the dashboard.
+//! Summarizes an application's operations for the dashboard.
 
-use ringlab_core::internal::sorted;
+use ringlab_core::ring::hash::token;
 use ringlab_core::time::Instant;
 
 use super::Application;
 use super::encoding::encode_error;
-use super::history::{KeyHistory, Success};
+use super::history::Success;
 use crate::engine::Engine;
 use crate::lab::protocol::{
-    LostUpdate, Operation, OperationKind, OperationSummary, TestReport, TestedKey, Watch,
+    Operation, OperationKind, OperationSummary, Sequence, TestHistory, TestReport, TracedOperation,
     WriteCondition,
 };
 use crate::lab::run::content::content;
 use crate::lab::run::labels::shorten_to;
 
-const KEYS_MAX: usize = 100;
-const OPERATIONS_SHOWN: usize = 100;
-const LOST_UPDATES_MAX: usize = 3;
 const CHARS_MAX: usize = 80;
+const LISTED_KEYS_MAX: usize = 5;
 
 impl Application {
-    /// Describes the watched operation, or else the failing or the latest one. Returns `None` if no
-    /// application has run.
-    pub(crate) fn report(&self, watch: &Watch, engine: &Engine) -> Option<TestReport> {
-        let latest = self.history.latest();
-        let exists = |number: &u32| (1..=latest).contains(number);
-        let failing = self.failure.as_ref().and_then(|failure| failure.operation);
-        let candidates = [watch.operation, failing, Some(latest)];
-        let mut report = TestReport {
+    /// Returns `None` if no application has run.
+    pub(crate) fn report(&self, watched: Option<u32>) -> Option<TestReport> {
+        let has_failed = self.failure.is_some();
+        (has_failed || self.history.latest() > 0).then(|| TestReport {
+            has_failed,
+            revision: self.history.revision() + self.faults.len() as u32 + u32::from(has_failed),
+            selected: watched.and_then(|number| self.traced(number)),
+        })
+    }
+
+    pub(crate) fn test_history(&self, engine: &Engine) -> TestHistory {
+        let numbers = 1..=self.history.latest();
+        TestHistory {
             failure: self.failure.clone(),
             has_diverged: self.has_diverged,
-            ..TestReport::default()
-        };
-        let Some(selected) = candidates.into_iter().flatten().find(exists) else {
-            return self.failure.is_some().then_some(report);
-        };
-        let followed: Vec<u32> = watch.followed.iter().copied().filter(exists).collect();
-        let numbers = |of: fn(&KeyHistory) -> &[u32]| {
-            let keys = followed.iter().chain([&selected]);
-            let mut numbers: Vec<u32> = keys
-                .flat_map(|&number| of(self.history.key_of(number)))
-                .copied()
-                .collect();
-            sorted::sort(&mut numbers);
-            numbers.dedup();
-            numbers
-        };
-        let operations = numbers(|key| &key.operations);
-        let position = operations.partition_point(|&number| number < selected);
-        let last_start = operations.len().saturating_sub(OPERATIONS_SHOWN);
-        let start = position
-            .saturating_sub(OPERATIONS_SHOWN / 2)
-            .min(last_start);
-        let shown = operations[start..].iter().take(OPERATIONS_SHOWN);
-
-        report.selected = selected;
-        report.keys = self.tested_keys(selected, &followed);
-        report.operations = shown.map(|&number| self.summary(number, engine)).collect();
-        report.total_operations = operations.len() as u32;
-        let overwrites = numbers(|key| &key.overwrites).into_iter();
-        let lost_updates = overwrites.filter_map(|number| self.lost_update(number, engine));
-        report.lost_updates = lost_updates.take(LOST_UPDATES_MAX).collect();
-        let tracer = self.tracers.iter().find(|(number, _)| *number == selected);
-        report.sequence = tracer.and_then(|(_, tracer)| tracer.sequence().cloned());
-        Some(report)
+            operations: numbers.map(|number| self.summary(number, engine)).collect(),
+            faults: self.faults.to_vec(),
+        }
     }
 
-    fn tested_keys(&self, selected: u32, followed: &[u32]) -> Vec<TestedKey> {
-        let key_of = |number: u32| &self.history.entry(number).operation().key[..];
-        let followed_by = |key| followed.iter().copied().find(|&one| key_of(one) == key);
-        let rank = |key: &[u8], history: &KeyHistory| match key {
-            _ if key == key_of(selected) => 0,
-            _ if followed.iter().any(|&one| key_of(one) == key) => 1,
-            _ if !history.overwrites.is_empty() => 2,
-            _ => 3,
-        };
-        let ranked = (0..=3).flat_map(|wanted| {
-            let keys = self.history.keys();
-            keys.filter(move |&(key, history)| rank(key, history) == wanted)
-        });
-        let keys = ranked.take(KEYS_MAX).map(|(key, history)| TestedKey {
-            label: shorten_to(key, CHARS_MAX),
-            latest: history.operations.last().copied().unwrap_or_default(),
-            has_lost_update: !history.overwrites.is_empty(),
-            followed_by: followed_by(key),
-        });
-        keys.collect()
+    /// Returns the messages of an operation, if it is one of the latest.
+    pub(crate) fn sequence(&self, number: u32) -> Option<&Sequence> {
+        let (_, tracer) = self.tracers.iter().find(|(traced, _)| *traced == number)?;
+        tracer.sequence()
     }
 
-    fn lost_update(&self, write: u32, engine: &Engine) -> Option<LostUpdate> {
-        let entry = self.history.entry(write);
-        Some(LostUpdate {
-            read: self.summary(entry.last_read?, engine),
-            lost: self.summary(*entry.lost.first()?, engine),
-            write: self.summary(write, engine),
+    fn traced(&self, number: u32) -> Option<TracedOperation> {
+        let sequence = self.sequence(number)?.clone();
+        let entry = self.history.entry(number);
+        let operation = entry.operation();
+        Some(TracedOperation {
+            client: entry.call.client.clone(),
+            kind: operation.op,
+            key: shorten_to(&operation.key, CHARS_MAX),
+            value: shorten_to(&operation.value, CHARS_MAX),
+            ended: entry.ended,
+            sequence,
         })
     }
 
     fn summary(&self, number: u32, engine: &Engine) -> OperationSummary {
         let entry = self.history.entry(number);
         let operation = entry.operation();
-        let read = entry.record().filter(|_| !operation.op.is_write());
-        let found = read
-            .iter()
-            .flat_map(|record| record.versions())
-            .filter_map(|version| {
-                let (_, bytes) = content(version.value.as_ref()?);
-                let writer = self.history.key_of(number).writer_of(version.dot);
-                Some((shorten_to(bytes, CHARS_MAX), writer))
-            });
-        let expires_at = entry.deadline.map(|deadline| {
-            let millis = deadline.saturating_sub(engine.start_millis());
-            Instant(millis.saturating_mul(1_000))
-        });
+        let (mut found, mut listed) = (Vec::new(), 0);
+        match &entry.outcome {
+            Some(Ok(Success::Record(record, _))) => {
+                for (version, &writer) in record.versions().iter().zip(&entry.writers) {
+                    if let Some(value) = &version.value {
+                        found.push((shorten_to(content(value).1, CHARS_MAX), writer));
+                    }
+                }
+            }
+            Some(Ok(Success::Page(entries, _))) => {
+                listed = entries.len() as u32;
+                for entry in entries.iter().take(LISTED_KEYS_MAX) {
+                    found.push((shorten_to(&entry.key, CHARS_MAX), None));
+                }
+            }
+            _ => {}
+        }
         OperationSummary {
             number,
             client: entry.call.client.clone(),
             kind: operation.op,
+            key: shorten_to(&operation.key, CHARS_MAX),
+            key_id: entry.key_id,
             value: match operation.op {
                 OperationKind::Increment => operation.by.unwrap_or(1).to_string(),
                 _ => shorten_to(&operation.value, CHARS_MAX),
             },
-            is_conditional: operation.is_conditional(),
+            value_hash: token(&operation.value).0,
+            condition: condition(operation),
             has_context: operation.context.is_some(),
+            ttl: operation.ttl,
             sent: entry.sent,
             ended: entry.ended,
-            disconnect: entry.ended.and(entry.call.transit.disconnect),
-            is_finished: entry.outcome.is_some(),
+            disconnect: entry.disconnect,
+            abandonment: entry.abandonment,
+            finished: entry.finished,
             error: entry
                 .outcome
                 .as_ref()
                 .and_then(|outcome| outcome.as_ref().err().map(encode_error)),
-            found: found.collect(),
-            listed: match &entry.outcome {
-                Some(Ok(Success::Page(keys, _))) => keys.len() as u32,
-                _ => 0,
-            },
+            found,
+            listed,
             is_unchanged: matches!(entry.outcome, Some(Ok(Success::Unchanged))),
+            last_read: entry.last_read,
+            missed: entry.missed,
+            first_seen_by: entry.first_seen_by,
             replaced: entry.replaced.clone(),
             lost: entry.lost.clone(),
-            key: shorten_to(&operation.key, CHARS_MAX),
-            condition: condition(operation),
-            ttl: operation.ttl,
-            expires_at,
-            has_expired: expires_at
-                .is_some_and(|deadline| deadline <= entry.replaced_at.unwrap_or(engine.now())),
+            expires_at: entry.deadline.map(|deadline| {
+                let millis = deadline.saturating_sub(engine.start_millis());
+                Instant(millis.saturating_mul(1_000))
+            }),
+            replaced_at: entry.replaced_at,
         }
     }
 }

@@ -2,11 +2,14 @@
 
 use ringlab_core::time::Instant;
 use ringlab_sim::internal::lab::protocol::{
-    Disconnect, LostUpdate, OperationKind, OperationSummary, WriteCondition,
+    Abandonment, Disconnect, OperationKind, OperationSummary, WriteCondition,
 };
 
-use crate::format::text::plural;
+use crate::format::text::{abridge, plural};
 use crate::ui::widgets::Tone;
+
+/// The most characters of a key, and of a value, in the timeline.
+const LABEL_CHARS: usize = 14;
 
 /// Formats a time in milliseconds.
 pub(super) fn millis(at: Instant) -> String {
@@ -50,6 +53,37 @@ pub(super) fn request(operation: &OperationSummary) -> String {
     format!("{request} with {}", options.join(" and "))
 }
 
+/// Describes a request and its result in a few words.
+pub(super) fn label(operation: &OperationSummary) -> String {
+    let short = |text: &str| abridge(text, LABEL_CHARS);
+    let key = short(&operation.key);
+    let request = match operation.kind {
+        OperationKind::Put => format!("put {key} {}", value(&short(&operation.value))),
+        OperationKind::Delete => format!("delete {key}"),
+        OperationKind::List => format!("list {key}*"),
+        OperationKind::Increment => format!("add {} to {key}", operation.value),
+        OperationKind::Touch => format!("touch {key}"),
+        OperationKind::Watch => format!("watch {key}"),
+        _ => format!("get {key}"),
+    };
+    let result = match &operation.found[..] {
+        _ if operation.has_failed() => return format!("{request} ×"),
+        _ if operation.kind.is_write() || operation.ended.is_none() => return request,
+        _ if operation.is_unchanged => "no change".to_owned(),
+        _ if operation.kind == OperationKind::List => {
+            plural(operation.listed.into(), "key", "keys")
+        }
+        [] => "none".to_owned(),
+        [(text, _)] => value(&short(text)),
+        siblings => format!("{} siblings", siblings.len()),
+    };
+    format!("{request} → {result}")
+}
+
+pub(super) fn quoted_key(operation: &OperationSummary) -> String {
+    format!("\"{}\"", operation.key)
+}
+
 /// Describes the expiry of the value that `put` stored.
 pub(super) fn expiry(put: &OperationSummary) -> String {
     format!("{} from #{} expired.", value(&put.value), put.number)
@@ -58,14 +92,39 @@ pub(super) fn expiry(put: &OperationSummary) -> String {
 /// Says what the server did, and what the client learned of it.
 pub(super) fn result(operation: &OperationSummary) -> (String, Tone) {
     let (outcome, tone) = outcome(operation);
-    match operation.disconnect {
-        None => (outcome, tone),
-        Some(Disconnect::Refused) => ("The connection was refused.".to_owned(), Tone::Warn),
-        Some(Disconnect::RequestLost) => ("The request was lost.".to_owned(), Tone::Warn),
-        Some(_) => {
-            let tone = if tone == Tone::Bad { tone } else { Tone::Warn };
-            (format!("{outcome} The response was lost."), tone)
+    let tone = match tone {
+        Tone::Neutral if operation.has_failed() => Tone::Warn,
+        tone => tone,
+    };
+    let text = match (operation.disconnect, operation.abandonment) {
+        (Some(Disconnect::Refused), _) => "The connection was refused.".to_owned(),
+        (Some(Disconnect::RequestLost), _) => "The request was lost.".to_owned(),
+        (_, Some(Abandonment::CrashedUnsent)) => {
+            "The client crashed, and the request was lost.".to_owned()
         }
+        (_, Some(Abandonment::Crashed)) => {
+            format!("{outcome} The client crashed before it had a response.")
+        }
+        (_, Some(Abandonment::GaveUp)) => {
+            format!("{outcome} The client gave up before it had a response.")
+        }
+        (Some(_), None) => format!("{outcome} The response was lost."),
+        (None, None) => outcome,
+    };
+    (text, tone)
+}
+
+/// Says how a request failed for its client, as the end of a sentence about that client.
+pub(super) fn failure_of(operation: &OperationSummary) -> String {
+    match (
+        operation.abandonment,
+        operation.disconnect,
+        &operation.error,
+    ) {
+        (Some(Abandonment::GaveUp), ..) => "gave up before it had a response".to_owned(),
+        (Some(_), ..) => "crashed before it had a response".to_owned(),
+        (None, None, Some(error)) => format!("got the error {}", error.code),
+        _ => "the response was lost".to_owned(),
     }
 }
 
@@ -82,10 +141,10 @@ fn outcome(operation: &OperationSummary) -> (String, Tone) {
         return (text, if is_lost { tone } else { Tone::Warn });
     }
     let text = match operation.kind {
-        _ if !operation.is_finished => "In flight.".to_owned(),
+        _ if operation.finished.is_none() => "In flight.".to_owned(),
         _ if operation.is_unchanged => "No change.".to_owned(),
         OperationKind::Get | OperationKind::Watch => format!("Read {}.", found(operation)),
-        OperationKind::List => format!("Found {}.", plural(operation.listed.into(), "key", "keys")),
+        OperationKind::List => format!("Found {}.", found(operation)),
         OperationKind::Touch if operation.expires_at.is_none() => "Found no value.".to_owned(),
         _ if replaced.is_empty() => "Stored.".to_owned(),
         _ if !is_lost => format!("Stored, replacing {replaced}."),
@@ -106,45 +165,28 @@ fn outcome(operation: &OperationSummary) -> (String, Tone) {
     }
 }
 
-/// Returns whether the operation was passed to the coordinator.
-pub(super) fn reached_cluster(operation: &OperationSummary) -> bool {
-    let is_invalid = |status| matches!(status, 400 | 413 | 414 | 501);
-    operation.is_finished
-        && operation.kind != OperationKind::List
-        && !operation
-            .error
-            .as_ref()
-            .is_some_and(|error| is_invalid(error.status))
+/// Says why an operation has sent no messages, if that is so.
+pub(super) fn lack_of_messages(operation: &OperationSummary) -> Option<&'static str> {
+    let status = operation.error.as_ref().map(|error| error.status);
+    Some(match operation.finished {
+        None if operation.is_running() => "It is on its way, or waits for its turn.",
+        None => "It never reached the server.",
+        _ if operation.kind == OperationKind::List => "A simulated listing sends no messages.",
+        _ if matches!(status, Some(400 | 413 | 414 | 501)) => {
+            "The server refused it, and sent no messages."
+        }
+        _ => return None,
+    })
 }
 
-/// Tells a lost update in three steps.
-pub(super) fn lost_update(
-    LostUpdate {
-        read, lost, write, ..
-    }: &LostUpdate,
-) -> [String; 3] {
-    let wrote = |write: &OperationSummary| match write.kind {
+/// Says what a write did, as the predicate of a sentence about its client.
+pub(super) fn wrote(write: &OperationSummary) -> String {
+    match write.kind {
         OperationKind::Put => format!("wrote {}", value(&write.value)),
         OperationKind::Touch => "moved the deadline".to_owned(),
         OperationKind::Increment => format!("added {}", write.value),
         _ => "deleted the key".to_owned(),
-    };
-    [
-        format!("{} read {} (#{}).", read.client, found(read), read.number),
-        format!(
-            "{} {} (#{}), which that read did not include.",
-            lost.client,
-            wrote(lost),
-            lost.number
-        ),
-        format!(
-            "{} {} (#{}), which replaced #{}.",
-            write.client,
-            wrote(write),
-            write.number,
-            lost.number
-        ),
-    ]
+    }
 }
 
 /// Explains a read that found several values.
@@ -163,7 +205,17 @@ pub(super) fn siblings(read: &OperationSummary) -> Option<String> {
     })
 }
 
-fn found(read: &OperationSummary) -> String {
+/// Says what a read or a listing has found.
+pub(super) fn found(read: &OperationSummary) -> String {
+    if read.kind == OperationKind::List {
+        let keys = Vec::from_iter(read.found.iter().map(|(key, _)| format!("\"{key}\"")));
+        let all = plural(read.listed.into(), "key", "keys");
+        return match keys.join(", ") {
+            _ if keys.is_empty() => "no keys".to_owned(),
+            first if keys.len() < read.listed as usize => format!("{all} ({first}, …)"),
+            keys => format!("{all} ({keys})"),
+        };
+    }
     let describe = |(text, writer): &(String, Option<u32>)| match writer {
         Some(writer) => format!("{} from #{writer}", value(text)),
         None => value(text),
