@@ -51,6 +51,7 @@ fn topology(bytes: &[u8], sources: &[Source]) {
         .chain(&detected.filter(|system| !sources.contains(system)))
     {
         let mut options = ParseOptions::default();
+        options.for_planner = true;
         options.system = Some(system);
         if let Ok(contents) = Topology::inspect(bytes, options.system) {
             options.replicas = contents.needs_replicas.then_some(2);

@@ -250,11 +250,13 @@ impl<'a> Columns<'a> {
         }
     }
 
-    /// Returns the columns named `key`, or else all that have values other than requests and sizes.
+    /// Returns the columns named `key`, or else all that have values and not the standard name of an amount.
     fn key_candidates(&self) -> Vec<usize> {
         let is_key = |&column: &usize| Role::Key.is_named(&self.names[column]);
-        let is_amount =
-            |column: usize| names::is_amount(&self.names[column]) && self.could_count(column);
+        let is_amount = |column: usize| {
+            let is_named = |role: Role| role.is_named(&self.names[column]);
+            (is_named(Role::Requests) || is_named(Role::Bytes)) && self.could_count(column)
+        };
         let is_open = |&column: &usize| self.values(column).next().is_some() && !is_amount(column);
         match Vec::from_iter(self.free().filter(is_key)) {
             named if named.is_empty() => self.free().filter(is_open).collect(),

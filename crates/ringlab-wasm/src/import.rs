@@ -40,22 +40,6 @@ impl Placement {
     pub fn parse(text: &[u8], options: &Object) -> Result<Self, JsValue> {
         let options = read_options(options)?;
         let topology = Topology::parse(text, &options).map_err(topology_error)?;
-        // Unlike the planner, this sees no keys that could settle their type.
-        let key_type = if topology.is_kafka() {
-            "string, integer, long or hex"
-        } else {
-            "text, uuid or text,int"
-        };
-        if topology.assumes_partitioner() {
-            let mut message = "a key's partition depends on the producer's partitioner, such as java or librdkafka".to_owned();
-            if topology.assumes_text() {
-                message += &format!(", and on the option `keyType`, such as {key_type}");
-            }
-            return Err(option_error("algorithm", &message));
-        } else if topology.assumes_text() {
-            let message = format!("a key's owner depends on its type, such as {key_type}");
-            return Err(option_error("keyType", &message));
-        }
         Ok(Self {
             algorithm: topology.name(),
             inner: Inner::Imported(Box::new(topology)),

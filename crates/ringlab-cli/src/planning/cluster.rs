@@ -67,7 +67,7 @@ pub(super) struct ClusterArgs {
     /// Cassandra in CQL, such as text, uuid or text,int
     #[arg(long, value_name = "TYPE,...", help_heading = "Hashing")]
     key_type: Option<KeyType>,
-    /// Version of HAProxy, such as 2.8.16, which hash-type consistent needs
+    /// Version of HAProxy, such as 2.8.16, for hash-type consistent and the algorithms named haproxy
     #[arg(long, value_name = "VERSION", help_heading = "Hashing")]
     haproxy_version: Option<HaproxyVersion>,
     /// Read slots, keys and sizes from a live Valkey or Redis Cluster, without changing it
@@ -196,6 +196,7 @@ impl ClusterArgs {
 
     fn options(&self) -> Result<ParseOptions> {
         let mut options = ParseOptions::default();
+        options.for_planner = true;
         options.key_type = self.key_type.clone();
         (options.haproxy_version, options.topology_header) =
             (self.haproxy_version, self.topology_header);

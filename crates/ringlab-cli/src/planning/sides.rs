@@ -56,17 +56,17 @@ pub(super) fn divide(options: &ParseOptions, before: &Text, after: &Text) -> [Pa
         side.datacenters.clear();
         side.simple_strategy = false;
     });
-    let has_key_types = |file: &Contents| {
+    let is_list_on = |file: &Contents, family: &str| {
         let placement = file
             .placement
             .or(options.algorithm.map(|chosen| chosen.name()));
-        file.key_types.is_some()
-            || file.system == Source::Nodes
-                && placement.is_some_and(|name| name.starts_with("kafka-"))
+        file.system == Source::Nodes && placement.is_some_and(|name| name.starts_with(family))
     };
-    confine(&|file| file.system == Source::Haproxy, |side| {
-        side.haproxy_version = None
-    });
+    let has_key_types = |file: &Contents| file.key_types.is_some() || is_list_on(file, "kafka-");
+    confine(
+        &|file| file.system == Source::Haproxy || is_list_on(file, "haproxy"),
+        |side| side.haproxy_version = None,
+    );
     confine(&|file| file.may_have_header, |side| {
         side.topology_header = None
     });

@@ -27,12 +27,6 @@ impl Role {
     }
 }
 
-/// Returns whether `name` says that its column holds requests or sizes.
-pub(super) fn is_amount(name: &str) -> bool {
-    let last = words(name).pop().unwrap_or_default();
-    Role::Requests.is_mentioned(&last) || Role::Bytes.is_named(&last) || unit(name).is_some()
-}
-
 /// Returns the bytes in the unit of a name such as `Size (KiB)`.
 pub(super) fn unit(name: &str) -> Option<u64> {
     let words = words(&name.to_lowercase()).into_iter().chain(words(name));

@@ -62,7 +62,11 @@ fn replicated() -> Topology {
 }
 
 fn parse(text: &str) -> Topology {
-    Topology::parse(text.as_bytes(), &ParseOptions::default()).unwrap()
+    let options = ParseOptions {
+        for_planner: true,
+        ..ParseOptions::default()
+    };
+    Topology::parse(text.as_bytes(), &options).unwrap()
 }
 
 /// Three uneven masters, the first with a replica.

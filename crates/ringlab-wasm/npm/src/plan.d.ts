@@ -33,7 +33,7 @@ export interface ParseOptions extends Omit<TopologyOptions, 'nodes'> {
    * keys needs it, except that the planner recognizes Kafka keys that can only be strings.
    */
   readonly keyType?: string;
-  /** The version that `haproxy -v` prints, such as `2.8.16`. `hash-type consistent` needs it. */
+  /** The version that `haproxy -v` prints, such as `2.8.16`. `hash-type consistent` needs it, as does a node list on `haproxy`. */
   readonly haproxyVersion?: string;
   /** Whether the first line of a node list is a heading. It is needed if that line could be one. */
   readonly topologyHeader?: boolean;

@@ -83,7 +83,9 @@ impl Topology {
     /// Fails if an option is invalid, or like [`placement::Topology::parse`].
     #[wasm_bindgen(constructor)]
     pub fn new(text: &[u8], options: &Object) -> Result<Self, JsValue> {
-        let topology = placement::Topology::parse(text, &read_options(options)?);
+        let mut options = read_options(options)?;
+        options.for_planner = true;
+        let topology = placement::Topology::parse(text, &options);
         topology.map(Self).map_err(topology_error)
     }
 

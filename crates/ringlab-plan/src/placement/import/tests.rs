@@ -33,6 +33,7 @@ fn error_message<T>(result: Result<T, TopologyError>) -> String {
 fn recorded_release(text: &str) -> ParseOptions {
     let is_haproxy = Topology::inspect(text.as_bytes(), Some(Source::Haproxy)).is_ok();
     ParseOptions {
+        for_planner: true,
         haproxy_version: "2.6"
             .parse()
             .ok()

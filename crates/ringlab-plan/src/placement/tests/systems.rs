@@ -442,7 +442,10 @@ fn cassandra_ranges_match_ring() {
         include_str!("../../../vectors/systems/cassandra-network-two-describering.txt"),
     ];
     for ((vector, ring), ranges) in texts.iter().zip(ranges) {
-        let mut options = topology::ParseOptions::default();
+        let mut options = topology::ParseOptions {
+            key_type: "text".parse().ok(),
+            ..Default::default()
+        };
         let by_ranges = Topology::parse(ranges.as_bytes(), &options).unwrap();
         match parse_strategy(vector.description) {
             CassandraStrategy::Simple(factor) => {

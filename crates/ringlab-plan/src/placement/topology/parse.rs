@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::assumptions::JAVA_IS_ASSUMED;
 use super::node::list;
 use super::overweight::name_heaviest;
-use super::router::{Kafka, Proxy, SlotRouter, TokenRouter};
+use super::router::{Haproxy, Kafka, Proxy, SlotRouter, TokenRouter};
 use super::settings::Settings;
 use super::{HaproxyVersion, KafkaCluster, KeyType, Node, Source, Topology, slips, unused};
 use crate::placement::import::{
@@ -15,6 +15,9 @@ use crate::placement::import::{
 };
 use crate::placement::registry::{self, Descriptor, Family, Kind};
 use crate::placement::{CassandraStrategy, PlacementError, REDIS_SLOTS};
+
+const CASSANDRA_KEY_TYPES: &str = "text, uuid or text,int";
+const KAFKA_KEY_TYPES: &str = "string, long or hex";
 
 /// What a file does not say, or what overrides it.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -31,13 +34,12 @@ pub struct ParseOptions {
     pub simple_strategy: bool,
     /// The replication factors of Cassandra's `NetworkTopologyStrategy`.
     pub datacenters: Vec<(String, usize)>,
-    /// The algorithm for a node list, or the partitioner for a Kafka topic. Defaults to Ringlab's
-    /// ring. A topic gets the Java client's partitioner, but the planner asks before it relies on that.
+    /// The algorithm for a node list, which defaults to Ringlab's ring, or the partitioner that a
+    /// Kafka topic requires.
     pub algorithm: Option<Descriptor>,
-    /// The type of Cassandra's partition key or Kafka's record key. Without it, keys are hashed as
-    /// text, but the planner asks before it relies on that.
+    /// The type of Cassandra's partition key or Kafka's record key, which both require.
     pub key_type: Option<KeyType>,
-    /// The release of HAProxy, which `hash-type consistent` requires.
+    /// The release of HAProxy, which `hash-type consistent` and a node list with its algorithms require.
     pub haproxy_version: Option<HaproxyVersion>,
     /// Whether the first line of a node list is a heading. It is required if that line could be one.
     pub topology_header: Option<bool>,
@@ -49,6 +51,10 @@ pub struct ParseOptions {
     /// Keeps every topic of a Kafka cluster, for questions about its brokers. The pool may then be
     /// omitted, but placing keys still needs one: see [`Topology::require_topic`].
     pub all_topics: bool,
+    /// Leaves a missing key type or partitioner to the planner, which asks only if its keys depend on
+    /// them. Do not look up owners in such a topology yourself: it takes keys for text, and producers
+    /// for Java's.
+    pub for_planner: bool,
 }
 
 /// The choices that a file leaves open. See [`Topology::inspect`].
@@ -121,6 +127,34 @@ impl Topology {
     /// Fails if the text is malformed or truncated, its placement cannot be reproduced exactly, or
     /// an option is missing or does not apply.
     pub fn parse(bytes: &[u8], options: &ParseOptions) -> Result<Self, TopologyError> {
+        let topology = Self::import(bytes, options)?;
+        if !options.for_planner {
+            topology.require_hashing()?;
+        }
+        Ok(topology)
+    }
+
+    fn require_hashing(&self) -> Result<(), TopologyError> {
+        let types = if self.is_kafka() {
+            KAFKA_KEY_TYPES
+        } else {
+            CASSANDRA_KEY_TYPES
+        };
+        if self.assumes_partitioner() {
+            let mut message = "a key's partition depends on the producer's partitioner, such as java or librdkafka".to_owned();
+            if self.assumes_text() {
+                message += &format!(", and on the key type, such as {types}");
+            }
+            Err(bad_option("algorithm", message))
+        } else if self.assumes_text() {
+            let message = format!("a key's owner depends on its type, such as {types}");
+            Err(bad_option("key_type", message))
+        } else {
+            Ok(())
+        }
+    }
+
+    fn import(bytes: &[u8], options: &ParseOptions) -> Result<Self, TopologyError> {
         let (system, imported) = read(bytes, options.system)?;
         options.check(system)?;
         match imported {
@@ -163,8 +197,8 @@ impl Topology {
                 .map(Descriptor::name)
                 .collect(),
             key_types: match system {
-                Source::Cassandra => Some("text, uuid or text,int"),
-                Source::Kafka => Some("string, long or hex"),
+                Source::Cassandra => Some(CASSANDRA_KEY_TYPES),
+                Source::Kafka => Some(KAFKA_KEY_TYPES),
                 _ => None,
             },
             placement: None,
@@ -219,15 +253,7 @@ impl Topology {
         let name = pool.name.clone();
         let mut config = pool.into_config()?;
         if let Settings::Proxy(Proxy::Haproxy(haproxy)) = &mut config.settings {
-            if haproxy.is_consistent && options.haproxy_version.is_none() {
-                let message = format!(
-                    "with hash-type consistent, HAProxy {} place keys differently from other \
-                     releases, so give the version that `haproxy -v` prints",
-                    HaproxyVersion::HASHING
-                );
-                return Err(bad_option("haproxy_version", message));
-            }
-            haproxy.hashes_ids = options.haproxy_version.is_some_and(|it| it.hashes_ids);
+            options.set_release(haproxy)?;
         }
         Ok(Self {
             pool: Some(name),
@@ -352,7 +378,15 @@ impl Topology {
             }
             _ => Self::new(placement, nodes),
         };
-        let topology = topology.map_err(|error| name_heaviest(error, &list.nodes))?;
+        let mut topology = topology.map_err(|error| name_heaviest(error, &list.nodes))?;
+        if let Some(Settings::Proxy(Proxy::Haproxy(mut haproxy))) = topology.router.settings() {
+            options.set_release(&mut haproxy)?;
+            let settings = Settings::Proxy(Proxy::Haproxy(haproxy));
+            topology.router = settings.build(&topology.nodes)?;
+        } else if options.haproxy_version.is_some() {
+            let problem = format!("the algorithm {placement} is not HAProxy's");
+            return Err(inapplicable("haproxy_version", &problem));
+        }
         if options.key_type.is_some() && placement.family() != Family::Kafka {
             return Err(inapplicable("key_type", "a node list has no key types"));
         }
@@ -403,6 +437,20 @@ fn overridden<T: PartialEq + Display>(
 }
 
 impl ParseOptions {
+    /// Gives a backend the ring points of the chosen release.
+    fn set_release(&self, haproxy: &mut Haproxy) -> Result<(), TopologyError> {
+        if haproxy.is_consistent && self.haproxy_version.is_none() {
+            let message = format!(
+                "with hash-type consistent, HAProxy {} place keys differently from other \
+                 releases, so give the version that `haproxy -v` prints",
+                HaproxyVersion::HASHING
+            );
+            return Err(bad_option("haproxy_version", message));
+        }
+        haproxy.hashes_ids = self.haproxy_version.is_some_and(|it| it.hashes_ids);
+        Ok(())
+    }
+
     /// Returns the settings of a Kafka producer, which is Java's by default.
     fn producer(&self, partitioner: Option<Descriptor>) -> Result<Kafka, TopologyError> {
         let is_assumed = partitioner.is_none();
@@ -445,7 +493,9 @@ impl ParseOptions {
             _ if system != Source::Cassandra && self.simple_strategy => {
                 ("simple_strategy", "has no keyspaces")
             }
-            _ if system != Source::Haproxy && self.haproxy_version.is_some() => {
+            _ if !matches!(system, Source::Haproxy | Source::Nodes)
+                && self.haproxy_version.is_some() =>
+            {
                 ("haproxy_version", "is not a configuration of HAProxy")
             }
             _ if system != Source::Nodes && self.topology_header.is_some() => {

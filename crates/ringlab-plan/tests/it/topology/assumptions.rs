@@ -14,7 +14,7 @@ const TOPIC: &str = "Topic: t PartitionCount: 3\n\
     Topic: t Partition: 2 Leader: 1 Replicas: 1,2 Isr: 1,2\n";
 
 fn topic(partitioner: Option<&str>, key_type: Option<&str>) -> Topology {
-    let mut options = ParseOptions::default();
+    let mut options = for_planner();
     options.algorithm = partitioner.map(|name| name.parse().unwrap());
     options.key_type = key_type.map(|name| name.parse().unwrap());
     Topology::parse(TOPIC.as_bytes(), &options).unwrap()
@@ -131,7 +131,7 @@ fn an_assumption_is_saved_and_can_be_settled_later() {
 
 #[test]
 fn cassandra_keys_always_need_a_type() {
-    let mut options = ParseOptions::default();
+    let mut options = for_planner();
     (options.replicas, options.simple_strategy) = (Some(1), true);
     let text = fixture("cassandra-two-datacenters.txt");
     let mut ring = Topology::parse(text.as_bytes(), &options).unwrap();
@@ -159,7 +159,7 @@ fn one_replication_factor_needs_a_strategy_where_that_decides_the_replicas() {
         ("aabb", 2, true),
     ] {
         let parse = |options: &ParseOptions| Topology::parse(ring(racks).as_bytes(), options);
-        let [mut simple, mut network] = [(); 2].map(|()| ParseOptions::default());
+        let [mut simple, mut network] = [(); 2].map(|()| for_planner());
         (simple.key_type, network.key_type) = ("text".parse().ok(), "text".parse().ok());
         (simple.replicas, network.datacenters) = (Some(factor), vec![("east".into(), factor)]);
         assert_eq!(parse(&simple).is_err(), asks, "{racks} {factor}");
@@ -175,7 +175,7 @@ fn one_replication_factor_needs_a_strategy_where_that_decides_the_replicas() {
         });
         assert_eq!(simple != network, asks, "{racks} {factor}");
     }
-    let mut options = ParseOptions::default();
+    let mut options = for_planner();
     options.replicas = Some(1);
     let text = fixture("cassandra-two-datacenters.txt");
     let error = Topology::parse(text.as_bytes(), &options).unwrap_err();
@@ -246,23 +246,27 @@ fn haproxy_places_keys_as_the_given_release_does() {
     ] {
         let (nodes, owners) = recording.split_once("owners\n").unwrap();
         let mut config = "backend b\n balance hdr(x-key)\n hash-type consistent\n".to_owned();
+        let mut list = "algorithm: haproxy\nnodes:\n".to_owned();
         for node in nodes.lines().skip(1) {
             let [_, name, weight, _] = Vec::from_iter(node.split(' '))[..] else {
                 panic!("{node}");
             };
             config += &format!(" server {name} {name} weight {weight}\n");
+            list += &format!("  - {{name: \"{name}\", weight: {weight}}}\n");
         }
         let mut options = ParseOptions::default();
-        let error = Topology::parse(config.as_bytes(), &options).unwrap_err();
-        assert!(error.to_string().contains("haproxy -v"), "{error}");
+        for text in [&config, &list] {
+            let error = Topology::parse(text.as_bytes(), &options).unwrap_err();
+            assert!(error.to_string().contains("haproxy -v"), "{error}");
+        }
         Topology::parse(
             config.replace("consistent", "map-based").as_bytes(),
             &options,
         )
         .unwrap();
-        for version in versions {
+        for (version, text) in versions.iter().flat_map(|it| [(it, &config), (it, &list)]) {
             options.haproxy_version = version.parse().ok();
-            let backend = Topology::parse(config.as_bytes(), &options).unwrap();
+            let backend = Topology::parse(text.as_bytes(), &options).unwrap();
             let owner = |key: &str| backend.owner(key.as_bytes()).unwrap().to_string();
             assert!(
                 String::from_iter(keys.lines().map(owner)) == owners.replace('\n', ""),
@@ -276,6 +280,20 @@ fn haproxy_places_keys_as_the_given_release_does() {
 }
 
 #[test]
+fn outside_the_planner_a_topic_needs_its_partitioner_and_key_type_at_once() {
+    let mut options = ParseOptions::default();
+    let error = |options: &ParseOptions| {
+        let result = Topology::parse(TOPIC.as_bytes(), options);
+        result.err().map_or_default(|error| error.to_string())
+    };
+    assert!(error(&options).contains("partitioner") && error(&options).contains("key type"));
+    options.algorithm = "java".parse().ok();
+    assert!(error(&options).contains("depends on its type"));
+    options.key_type = "long".parse().ok();
+    assert_eq!(error(&options), "");
+}
+
+#[test]
 fn a_first_line_that_could_be_a_heading_is_asked_about() {
     for list in [
         "Backend\r\ncache-1\r\ncache-2",
@@ -285,7 +303,7 @@ fn a_first_line_that_could_be_a_heading_is_asked_about() {
         let error = parse(list).unwrap_err().to_string();
         assert!(error.ends_with("could be a heading or a node"), "{error}");
         for (is_heading, nodes) in [(true, 2), (false, 3)] {
-            let mut options = ParseOptions::default();
+            let mut options = for_planner();
             options.topology_header = Some(is_heading);
             assert_eq!(
                 Topology::parse(list.as_bytes(), &options)

@@ -83,7 +83,7 @@ fn redis_nodes_are_read_during_a_failover_and_a_migration() {
 
 #[test]
 fn cassandra_nodes_own_their_tokens_until_a_change_ends() {
-    let mut options = ParseOptions::default();
+    let mut options = for_planner();
     (options.replicas, options.simple_strategy) = (Some(1), true);
     let text = "Datacenter: a\n\
                 10.0.0.1 r Up   Normal  1 KiB ? 1\n\

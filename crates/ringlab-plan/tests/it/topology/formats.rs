@@ -174,7 +174,7 @@ fn envoy_does_not_hash_mirrored_requests() {
         cluster("shadow")
     );
     assert_eq!(parse(&text).unwrap().pool(), Some("main"));
-    let mut options = ParseOptions::default();
+    let mut options = for_planner();
     options.pool = Some("shadow".into());
     let error = Topology::parse(text.as_bytes(), &options).unwrap_err();
     assert!(error.to_string().contains("at random"), "{error}");

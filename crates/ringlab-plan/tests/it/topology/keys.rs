@@ -34,7 +34,7 @@ fn typed_keys_get_the_drivers_tokens() {
         let [key_type, key, token] = line.split('\t').collect::<Vec<_>>()[..] else {
             panic!("{line}")
         };
-        let mut options = ParseOptions::default();
+        let mut options = for_planner();
         (options.replicas, options.key_type) = (Some(1), Some(key_type.parse().unwrap()));
         let ring = Topology::parse(
             b"Datacenter: a\n10.0.0.1 r1 Up Normal 1 KiB ? 42\n",

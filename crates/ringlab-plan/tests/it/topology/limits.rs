@@ -58,7 +58,7 @@ fn hot_keys_are_found_after_repeats_are_no_longer_recognized() {
 #[ignore = "nightly: slow"]
 fn the_hash_space_suits_every_kind_of_key() {
     let ring = "Datacenter: a\n10.0.0.1 r Up Normal 1 KiB ? 0\n10.0.0.2 r Up Normal 1 KiB ? 4611686018427387904\n";
-    let mut options = ParseOptions::default();
+    let mut options = for_planner();
     (options.replicas, options.simple_strategy) = (Some(1), true);
     options.key_type = Some(
         "date,tinyint,smallint,boolean,blob,inet,uuid,timestamp,float"
@@ -140,7 +140,7 @@ fn too_many_points_name_the_heaviest_node() {
     let is_full = |error: &String| error.contains("holds at most") || error.contains("too many");
     let mut refusals = 0;
     for placement in registry::all() {
-        let mut options = ParseOptions::default();
+        let mut options = for_planner();
         options.algorithm = Some(placement);
         options.virtual_nodes = (placement.name() == "ring").then_some(4_096);
         for weight in ["50", "20000000"] {

@@ -195,8 +195,7 @@ fn cassandra_headlines_follow_from_the_replicas() {
     let node = (0..3_u8, prop::bool::weighted(0.15), any::<i64>());
     let datacenters = vec((1..5_usize, vec(node, 1..6)), 1..3);
     let property = |(datacenters, is_local): (Vec<(usize, Vec<_>)>, bool)| {
-        let (mut text, mut failed, mut parsing) =
-            (String::new(), Vec::new(), ParseOptions::default());
+        let (mut text, mut failed, mut parsing) = (String::new(), Vec::new(), for_planner());
         for (datacenter, (factor, nodes)) in datacenters.iter().enumerate() {
             writeln!(text, "Datacenter: dc{datacenter}")?;
             parsing

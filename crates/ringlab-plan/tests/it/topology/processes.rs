@@ -108,8 +108,10 @@ fn a_process_fails_as_a_whole_in_every_system() {
 fn a_process_fails_as_a_whole_under_every_placement() {
     for placement in registry::all().filter(|entry| entry.family() != Family::Kafka) {
         for replicas in 1..=3 {
-            let mut options = ParseOptions::default();
+            let mut options = for_planner();
             (options.algorithm, options.replicas) = (Some(placement), Some(replicas));
+            let is_haproxy = placement.name().starts_with("haproxy");
+            options.haproxy_version = "2.6".parse().ok().filter(|_| is_haproxy);
             let list =
                 b"a:81 address=x:81\nb:81 address=y:81\nc:81 address=x:81\nd:81 address=x:82\n";
             check(&Topology::parse(list, &options).unwrap());

@@ -260,7 +260,7 @@ fn no_part_of_a_new_node_is_dropped() {
 fn explains_why_a_named_pool_is_not_placed() {
     let text = "upstream a { server h; } init_by_lua_block { x = #t .. [[}']] -- it's\n } upstream b { ip_hash; server h; }";
     assert_eq!(parse(text).unwrap().pool(), Some("b"));
-    let mut options = ParseOptions::default();
+    let mut options = for_planner();
     options.pool = Some("a".into());
     let error = Topology::parse(text.as_bytes(), &options).unwrap_err();
     assert!(error.to_string().contains("uses round robin"));
@@ -293,7 +293,7 @@ fn a_plan_says_when_it_depends_on_past_changes() {
     use ringlab_plan::plan::{Change, Options, plan};
 
     for (algorithm, depends) in [("anchor", true), ("partitions", true), ("jump", false)] {
-        let mut options = ParseOptions::default();
+        let mut options = for_planner();
         options.algorithm = Some(algorithm.parse().unwrap());
         let topology = Topology::parse(b"a\nb\n", &options).unwrap();
         let mut analysis = plan(&topology, &Change::default(), &Options::default()).unwrap();

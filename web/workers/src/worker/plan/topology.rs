@@ -63,7 +63,10 @@ pub(super) fn choices(config: &Config) -> Choices {
         return choices;
     };
     choices.key_types = contents.key_types.map(str::to_owned);
-    choices.has_haproxy_version = contents.system == Source::Haproxy;
+    let algorithm = config.algorithm.as_deref().or(contents.placement);
+    choices.has_haproxy_version = contents.system == Source::Haproxy
+        || contents.system == Source::Nodes
+            && algorithm.is_some_and(|it| it.starts_with("haproxy"));
     choices.may_have_header = contents.may_have_header;
     choices.has_topics = contents.system == Source::Kafka;
     choices.has_local_quorum =
@@ -112,6 +115,7 @@ pub(super) fn open(
         return Ok(Topology::from_ring(ring, spec.settings.replication()));
     }
     let mut options = ParseOptions::default();
+    options.for_planner = true;
     options.all_topics = config.pool != choices.pool;
     options.system = system(config);
     // The choice may be left over from another text.

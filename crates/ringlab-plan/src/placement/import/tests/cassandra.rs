@@ -9,6 +9,7 @@ use super::*;
 fn parses_ring_with_two_datacenters() {
     let options = ParseOptions {
         datacenters: vec![("dc1".into(), 2), ("dc2".into(), 1)],
+        for_planner: true,
         ..ParseOptions::default()
     };
     let text = fixture!("cassandra-network-two-ring.txt");
