@@ -129,6 +129,13 @@ test('a phone shows all of a challenge’s text and siblings, and of a change', 
   await expect(page.locator('[data-card]').filter({ visible: true })).toHaveCount(0);
 });
 
+test('a phone shows the buttons of a node that is selected in a challenge', CI, async ({ cluster, course, page }) => {
+  await page.setViewportSize(WINDOWS[0]);
+  await cluster.open('#challenge/next-node');
+  await course.select('node4');
+  await expect(cluster.selected).toBeInViewport({ ratio: 1 });
+});
+
 test('a low window shows the sentences of a request and of the versions', CI, async ({ cluster, course, page }) => {
   await page.setViewportSize({ width: 683, height: 325 });
   await cluster.open('#learn/siblings/2');

@@ -160,8 +160,11 @@ pub(super) fn tally(
 fn result(state: &EngineState, view: &ViewState, player: Option<&Player>) -> Option<Html> {
     let frame = &state.frame;
     let is_latest = frame.last_action == Some(ActionKind::Request) || held::is_shown(frame);
-    // The requests that prepare a step are not the student's.
-    let is_own = view.position().is_none_or(|it| frame.actions > it.since);
+    // The requests that prepare a step or a challenge are not the student's.
+    let is_own = match view.position() {
+        Some(position) => frame.actions > position.since,
+        None => view.attempt().is_none() || view.has_acted(state),
+    };
     let sent = held::request_in_view(frame, view).filter(|_| is_latest && is_own)?;
     let answer = sent
         .answer
