@@ -6,13 +6,16 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::store::model::settings::AntiEntropy;
+use ringlab_core::store::model::settings::{AntiEntropy, Setting};
 use ringlab_core::store::node::StartError;
 use ringlab_core::store::protocol::layout::MembershipChange;
 
 use crate::harness::{Invariant, RARE_LOSS, Setup, TestCluster, assert_caught, for_each_seed};
 
 const SEEDS: u64 = 6;
+const LEADER: NodeId = NodeId(0);
+/// Long enough for a poll or a change to end.
+const SETTLE_TIME: Duration = Duration::from_secs(60);
 
 fn loaded_cluster(seed: u64) -> TestCluster {
     let mut cluster = TestCluster::new(Setup {
@@ -90,6 +93,60 @@ fn every_node_is_wiped_and_refilled_under_load() {
         cluster.run_requests(40);
         assert!(cluster.has_converged());
         cluster.check_final_state();
+        cluster
+    });
+}
+
+/// Returns a cluster whose leader has been restored to before a join, and the joining node, which alone knows
+/// of that change.
+fn with_forgotten_join(seed: u64) -> (TestCluster, NodeId) {
+    let mut cluster = TestCluster::new(Setup::new(seed, 3));
+    cluster.run_for(Duration::from_secs(1));
+    let copy = cluster.disk(LEADER).clone();
+    let add = cluster.new_nodes(&[1_000]);
+    let joiner = add[0].id;
+    cluster.cut(LEADER, NodeId(1));
+    cluster.cut(LEADER, NodeId(2));
+    let join = MembershipChange {
+        add,
+        ..MembershipChange::default()
+    };
+    cluster.request_change(LEADER, join);
+    cluster.run_for(Duration::from_secs(1));
+    cluster.roll_back(LEADER, copy);
+    cluster.heal();
+    cluster.recover(LEADER).unwrap();
+    cluster.run_for(SETTLE_TIME);
+    (cluster, joiner)
+}
+
+/// Asks for a write quorum of 3, and returns the version of the leader's layout if it then has that quorum.
+fn change_quorum(cluster: &mut TestCluster) -> Option<u64> {
+    cluster.request_settings(LEADER, &[(Setting::W, 3)]);
+    cluster.run_for(SETTLE_TIME);
+    let layout = cluster.node(LEADER).layout().unwrap();
+    (layout.placement().sizes.w == 3).then_some(layout.stage().version)
+}
+
+#[test]
+fn the_version_of_a_forgotten_join_is_not_used_again() {
+    for_each_seed(SEEDS, |seed| {
+        let (mut cluster, joiner) = with_forgotten_join(seed);
+        assert_eq!(change_quorum(&mut cluster), None);
+        cluster.take_over(joiner, &[]);
+        cluster.run_for(SETTLE_TIME);
+        assert_eq!(change_quorum(&mut cluster), Some(3));
+        cluster
+    });
+}
+
+#[test]
+fn a_forgotten_join_whose_node_has_gone_delays_only_one_request() {
+    for_each_seed(SEEDS, |seed| {
+        let (mut cluster, joiner) = with_forgotten_join(seed);
+        cluster.kill(joiner);
+        assert_eq!(change_quorum(&mut cluster), None);
+        assert_eq!(change_quorum(&mut cluster), Some(2));
         cluster
     });
 }

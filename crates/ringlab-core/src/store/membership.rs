@@ -61,6 +61,9 @@ pub(crate) struct MembershipState {
     poll: StagePoll,
     /// Peers that a restored layout does not list, and that may have joined since. The next poll asks them.
     unlisted_peers: Vec<NodeId>,
+    /// A peer outside the layout that has reported a change which this node does not know, and the version of
+    /// that change. Polls ask it until this node has that version.
+    peer_ahead: Option<(NodeId, u64)>,
     /// The data that this node streams in the current change.
     transfer: Option<Transfer>,
     /// The ranges of preloaded rows received in the current change.
@@ -111,6 +114,7 @@ impl MembershipState {
             leader: None,
             poll: StagePoll::Due,
             unlisted_peers: Vec::new(),
+            peer_ahead: None,
             transfer: None,
             received: RangeSet::default(),
             interrupted_version: None,
@@ -173,6 +177,7 @@ impl MembershipState {
             MembershipMessage::PollReply { generation, stage } => {
                 // The poll for a forgotten change and the stage poll share this message. Each
                 // recognizes its replies by the number in `generation`.
+                self.note_peer_ahead(from, stage);
                 self.note_denial(from, generation, stage, cx.replica);
                 return self.handle_poll_reply(from, generation, stage, cx, out);
             }

@@ -7,7 +7,8 @@
 //! availability, since a change needs all of them anyway.
 //!
 //! A claimant that was restored from an older copy may not know the later members, and its request may
-//! declare all the others lost. So it also asks the peers that its layout does not list.
+//! declare all the others lost. So it also asks the peers that its layout does not list. A joining node
+//! may even be the only one that knows the lost change, so one that has reported a change is always asked.
 
 use std::sync::Arc;
 
@@ -99,6 +100,21 @@ impl MembershipState {
         self.unlisted_peers = peers;
     }
 
+    /// Requires a poll that asks `peer`, if that is no member and `stage` is part of an unknown change.
+    pub(super) fn note_peer_ahead(&mut self, peer: NodeId, stage: Option<Stage>) {
+        let local = self.layout.as_ref().map(|layout| layout.stage().version);
+        if let Some(Stage { version, step }) = stage
+            && step != Step::Released
+            && Some(version) > local
+            && self.is_non_member(peer)
+        {
+            self.peer_ahead = Some((peer, version));
+            if !self.needs_poll() {
+                self.poll = StagePoll::Due;
+            }
+        }
+    }
+
     /// Requires a new poll, as a restart would.
     #[cfg(test)]
     pub(crate) fn reset_poll(&mut self) {
@@ -131,7 +147,9 @@ impl MembershipState {
             // The resync has confirmed the layout.
             self.unlisted_peers.clear();
         }
-        let unlisted = self.unlisted_peers.iter().copied();
+        let is_ahead = |&(_, version): &(NodeId, u64)| version > layout.stage().version;
+        let ahead = self.peer_ahead.filter(is_ahead).map(|(peer, _)| peer);
+        let unlisted = self.unlisted_peers.iter().copied().chain(ahead);
         let peers = layout.reads().nodes().map(|node| node.id).chain(unlisted);
         let peers = peers.filter(|node| *node != self.id && !request.lost().contains(node));
         let pending = Pending {
@@ -264,6 +282,8 @@ impl MembershipState {
         let pending = self.stop_poll(out)?;
         // They hold up only one poll, because an operator cannot declare lost a node that is not listed.
         self.unlisted_peers.clear();
+        self.peer_ahead
+            .take_if(|(peer, _)| result == Err(ChangeError::Unheard(*peer)));
         let origin = pending.origin;
         let version = self.layout.as_ref().map(|layout| layout.stage().version);
         // If this node has caught up meanwhile, the result is about the members of an old layout.
