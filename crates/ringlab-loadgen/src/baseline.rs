@@ -8,7 +8,7 @@ use crate::comparison::rates;
 use crate::load::{self, System, Workload};
 use crate::options::Options;
 use crate::report::{NO_SLOWER, Report};
-use crate::servers::{self, Persistence, system};
+use crate::servers::{self, Persistence, Server, system};
 
 pub(crate) async fn run(baseline: &Path, options: &Options, report: &mut Report) -> Result<()> {
     let keys = options.keys;
@@ -22,12 +22,33 @@ pub(crate) async fn run(baseline: &Path, options: &Options, report: &mut Report)
     }
     let directory = tempfile::tempdir_in(&options.directory)?;
     let valkey = servers::valkey(Persistence::Off, directory.path()).await?;
-    let ours = servers::gateway(&options.binary, &valkey, directory.path()).await?;
-    let old = servers::gateway(baseline, &valkey, directory.path()).await?;
-    let gateways = [&ours, &old].map(|gateway| system([gateway], [gateway, &valkey]));
+    compare_gateways("Gateway", &[valkey], baseline, options, report).await?;
+    let replicated = servers::replicated_valkey(directory.path()).await?;
+    compare_gateways(
+        "Gateway with two replicas",
+        &replicated,
+        baseline,
+        options,
+        report,
+    )
+    .await
+}
+
+/// The first of the `valkeys` is the primary.
+async fn compare_gateways(
+    name: &str,
+    valkeys: &[Server],
+    baseline: &Path,
+    options: &Options,
+    report: &mut Report,
+) -> Result<()> {
+    let directory = tempfile::tempdir_in(&options.directory)?;
+    let ours = servers::gateway(&options.binary, &valkeys[0], directory.path()).await?;
+    let old = servers::gateway(baseline, &valkeys[0], directory.path()).await?;
+    let gateways = [&ours, &old].map(|gateway| system([gateway], valkeys.iter().chain([gateway])));
     let keys = options.few_keys();
     compare(
-        &format!("Gateway, {keys} keys"),
+        &format!("{name}, {keys} keys"),
         gateways,
         keys,
         options,

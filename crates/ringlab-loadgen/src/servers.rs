@@ -246,16 +246,48 @@ pub(crate) async fn twemproxy(valkey: &Server, directory: &Path) -> Result<Serve
 }
 
 pub(crate) async fn valkey(persistence: Persistence, directory: &Path) -> Result<Server> {
+    let mut server = spawn_valkey(persistence, &[], directory)?;
+    server.ready().await?;
+    Ok(server)
+}
+
+/// Starts a primary and two replicas, with the settings that a gateway requires.
+pub(crate) async fn replicated_valkey(directory: &Path) -> Result<[Server; 3]> {
+    let spawn = |name: &str, flags: &[&str]| {
+        let directory = directory.join(name);
+        fs::create_dir(&directory)?;
+        let shared = [
+            "--min-replicas-to-write",
+            "1",
+            "--repl-diskless-sync-delay",
+            "0",
+        ];
+        spawn_valkey(
+            Persistence::EveryWrite,
+            &[&shared, flags].concat(),
+            &directory,
+        )
+    };
+    let mut primary = spawn("primary", &[])?;
+    let port = primary.address.port().to_string();
+    let replica = |name| spawn(name, &["--replicaof", "127.0.0.1", &port]);
+    let (first, second) = (replica("first")?, replica("second")?);
+    primary.ready().await?;
+    Ok([primary, first, second])
+}
+
+fn spawn_valkey(persistence: Persistence, flags: &[&str], directory: &Path) -> Result<Server> {
     let mut command = Command::new(find_or_install("valkey-server")?);
     let address = free_addresses(1)?[0];
     command.args(["--bind", "127.0.0.1", "--port", &address.port().to_string()]);
     if matches!(persistence, Persistence::EveryWrite) {
         command.args(["--appendonly", "yes", "--appendfsync", "always"]);
     }
-    command.args(["--save", "", "--dir"]).arg(directory);
-    let mut server = Server::spawn(&mut command, Endpoint::Valkey, address, directory)?;
-    server.ready().await?;
-    Ok(server)
+    command
+        .args(flags)
+        .args(["--save", "", "--dir"])
+        .arg(directory);
+    Server::spawn(&mut command, Endpoint::Valkey, address, directory)
 }
 
 /// Starts three etcd members with default settings and returns them, the leader first.
