@@ -31,6 +31,8 @@ const LEFT_OUT = [
   'cargo xtask bindings',
   'cargo xtask test',
 ];
+/** The README quotes this program, which the step `yew-example` builds and uses. */
+const YEW_EXAMPLE = readFileSync(join(root, 'examples/yew-app/src/main.rs'), 'utf8');
 const COMPILING_TIMEOUT_MS = 3_600_000;
 
 /** Returns the sections of a page that have code. Each line of a shell block is a step, and so is each other block. */
@@ -46,7 +48,7 @@ function sectionsOf(page) {
               .split('\n')
               .map((line) => ({ language, code: line.trim().replace(/\s+#.*/, '') }))
               .filter(({ code }) => !LEFT_OUT.includes(code))
-          : [{ language, code }];
+          : [{ language, code }].filter(() => !YEW_EXAMPLE.includes(code));
       });
       const runs = (start) => steps.some(({ code }) => code.startsWith(start));
       return {
