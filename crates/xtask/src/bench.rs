@@ -91,7 +91,7 @@ fn server(checkout: &Checkout, options: &[OsString]) -> Result<(), Failure> {
 }
 
 fn database(checkout: &Checkout) -> Result<(), Failure> {
-    ["beside_redb", "through_store"]
+    ["beside_redb", "beside_fjall", "through_store"]
         .into_iter()
         .try_for_each(|example| {
             let args = [
