@@ -237,7 +237,7 @@ pub fn invariants(clocks: Clocks) -> Vec<Box<dyn Invariant>> {
         Box::new(expiry::Expiry::new(clocks != Clocks::Inexact)),
         Box::new(hints::HintsStored::default()),
         Box::new(layouts::Layouts::default()),
-        Box::new(listing::OrderedListing),
+        Box::new(listing::OrderedListing::default()),
         Box::new(liveness::Liveness),
         Box::new(lost_updates::LostUpdates),
         Box::new(monotonic_reads::MonotonicReads::default()),

@@ -68,6 +68,8 @@ pub enum InjectedBug {
     NamesAgain,
     /// A node agrees to purge tombstones without checking for other versions of their keys.
     NothingElseSaid,
+    /// A listing takes the index of one replica for those of all.
+    OneIndexListed,
 }
 
 /// Pairs each injected bug with the checks that must catch it.
@@ -94,6 +96,7 @@ pub const CAUGHT_BY: &[(InjectedBug, Check)] = &[
     (InjectedBug::StepNotTaken, Check::ViewsAgree),
     (InjectedBug::StepNotTaken, Check::HeldIsOwned),
     (InjectedBug::CopyAstray, Check::HeldIsOwned),
+    (InjectedBug::OneIndexListed, Check::HeldIsOwned),
     (InjectedBug::StepsLost, Check::OneChangeAtATime),
     (InjectedBug::LeadNotHeeded, Check::OneChangeAtATime),
     (InjectedBug::BatchNotStored, Check::RegularReads),
@@ -163,6 +166,10 @@ impl Interceptor for InjectedBug {
         {
             dot.counter = dot.counter.div_ceil(2);
         }
+    }
+
+    fn lists_from_one_replica(&self) -> bool {
+        *self == Self::OneIndexListed
     }
 
     fn completes_syncs_early(&self) -> bool {

@@ -7,11 +7,11 @@
 pub mod api {
     pub use crate::store::api::{
         ApiResult, Arguments, Bounds, Change, Conditions, Content, Counted, Deployment, Entry,
-        Evaluation, Increment, IndexRequest, IndexSlice, KEY_BYTES_MAX, Listing, ListingArguments,
-        Object, Operation, Order, OrderedPlan, Page, Precondition, Presentation, Quorum,
-        REQUESTS_MAX, Remedy, Reply, Scan, ScanPlan, Slice, SortedKeys, Surface, TTL_SECONDS,
-        Touch, Update, UpdateQueues, Versions, Watch, Write, Written, no_space_to_copy, record_of,
-        suggest_quorum, writes_per_slot,
+        Evaluation, Increment, IndexAnswer, IndexRequest, IndexSlice, KEY_BYTES_MAX, Listing,
+        ListingArguments, Object, Operation, Order, OrderedPlan, Page, Precondition, Presentation,
+        Quorum, REQUESTS_MAX, Remedy, Reply, Scan, ScanPlan, Slice, SortedKeys, Surface,
+        TTL_SECONDS, Touch, Update, UpdateQueues, Versions, Watch, Write, Written,
+        no_space_to_copy, record_of, suggest_quorum, writes_per_slot,
     };
 }
 
@@ -144,7 +144,7 @@ pub mod sorted {
 #[cfg(feature = "store")]
 pub mod storage {
     pub use crate::store::storage::batch::Batch;
-    pub use crate::store::storage::engine::{StorageEngine, Work};
+    pub use crate::store::storage::engine::{StorageEngine, Wait, Work};
     pub use crate::store::storage::lsm::{CACHE_BYTES, Lsm, LsmError, LsmSettings, Task};
 }
 

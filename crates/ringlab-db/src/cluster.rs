@@ -89,6 +89,7 @@ pub struct Cluster {
     /// The number of a server's HTTP threads, or `usize::MAX` for a `Database`. Gets take the direct path only
     /// while this is at least the number of nodes.
     caller_threads: AtomicUsize,
+    repair_sampling: direct::RepairSampling,
 }
 
 struct State {
@@ -141,6 +142,7 @@ impl Cluster {
             limits: Limits::default(),
             is_stopping: AtomicBool::new(false),
             caller_threads: AtomicUsize::new(usize::MAX),
+            repair_sampling: direct::RepairSampling::new(),
         })
     }
 

@@ -1,108 +1,162 @@
-//! Checks that each node's index has all its keys, and that ordered listings are right (M3).
+//! Checks that an ordered listing gives what reading every record would give (M3).
+
+use std::collections::BTreeMap;
 
 use ringlab_core::internal::api::{
-    Content, Deployment, IndexRequest, Order, OrderedPlan, Presentation, Quorum, Scan,
+    Content, Deployment, Entry, IndexRequest, Order, OrderedPlan, Presentation, Quorum, Scan,
 };
-use ringlab_core::internal::storage::StorageEngine;
+use ringlab_core::internal::storage::{StorageEngine, Wait};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::settings::Merge;
-use ringlab_core::store::model::version::ClusterId;
+use ringlab_core::store::model::version::{ClusterId, Siblings};
 use ringlab_core::store::protocol::layout::Layout;
+use ringlab_sim::internal::world::cluster::{Cluster, Observed};
 
 use super::{Check, CheckContext, Invariant, Violations};
 
 /// Small, so that a listing has several pages.
 const PAGE_KEYS: usize = 7;
-/// A value counts until its replicas have dropped it, whatever their clocks say.
-const PRESENTATION: Presentation = Presentation {
-    deployment: Deployment::new(ClusterId(0), false),
-    merge: Merge::Siblings,
-    unix_millis: 0,
-};
+const DEPLOYMENT: Deployment = Deployment::new(ClusterId(0), false);
 
-pub(super) struct OrderedListing;
+#[derive(Default)]
+pub(super) struct OrderedListing {
+    has_seen_healing: bool,
+}
+
+/// One way to list all keys.
+#[derive(Clone, Copy, Debug)]
+struct Variant {
+    content: Content,
+    reverse: bool,
+    /// Whether the nodes with odd ids answer as they would to another process.
+    has_peers: bool,
+}
 
 impl Invariant for OrderedListing {
+    /// Lists when the faults have just ended, because replicas differ most then.
+    fn observe(&mut self, _: &Observed, context: &CheckContext<'_>, violations: &mut Violations) {
+        if context.healed.is_some() && !std::mem::replace(&mut self.has_seen_healing, true) {
+            self.finish(context, violations);
+        }
+    }
+
     fn finish(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
         if let Some(layout) = context.layouts().next()
-            && let Err(message) = check(context, layout)
+            && let Some(message) = find_difference(context.cluster, layout)
         {
             violations.report(Check::HeldIsOwned, context.now(), message);
         }
     }
 }
 
-fn check(context: &CheckContext<'_>, layout: &Layout) -> Result<(), String> {
-    for reverse in [false, true] {
-        let Some(mut listed) = list(context, layout, reverse)? else {
-            return Ok(());
+/// Describes a wrong listing. A node that cannot answer is left to other checkers.
+fn find_difference(cluster: &Cluster, layout: &Layout) -> Option<String> {
+    let records = merged_records(cluster, layout)?;
+    // The clocks may be wrong, so this picks a time at which only some values have expired.
+    let mut deadlines = Vec::from_iter(records.values().filter_map(Siblings::next_expiry));
+    deadlines.sort_unstable();
+    let presentation = Presentation {
+        deployment: DEPLOYMENT,
+        merge: Merge::Siblings,
+        unix_millis: deadlines.get(deadlines.len() / 2).copied().unwrap_or(0),
+    };
+    let variants = [
+        (Content::Keys, false, false),
+        (Content::Keys, true, true),
+        (Content::Entries, true, false),
+        (Content::Entries, false, true),
+    ];
+    for (content, reverse, has_peers) in variants {
+        let variant = Variant {
+            content,
+            reverse,
+            has_peers,
         };
+        let entries = records
+            .iter()
+            .map(|(key, record)| presentation.entry(key, record.clone(), content));
+        let expected = entries
+            .filter_map(Result::transpose)
+            .collect::<Result<Vec<_>, _>>();
+        let mut expected = Vec::from_iter(expected.ok()?.into_iter().map(identify));
+        expected.sort();
         if reverse {
-            listed.reverse();
+            expected.reverse();
         }
-        if !listed.is_sorted_by(|one, next| one < next) {
-            return Err(format!("a listing is out of order: {listed:?}"));
-        }
-        for node in context.cluster.nodes() {
-            for (key, _) in node.storage().try_records().unwrap_or_default() {
-                let replicas = layout.placement().replicas(key.token());
-                let copies = replicas.iter().filter_map(|&id| {
-                    let engine = context.cluster.node(id)?.storage().engine();
-                    let record = engine.get(&key).ok()?;
-                    Some(record.is_some_and(|record| record.values().next().is_some()))
-                });
-                let is_listed = listed
-                    .binary_search_by(|one| one[..].cmp(key.bytes()))
-                    .is_ok();
-                // Where the replicas differ, the merge decides.
-                if !Vec::from_iter(copies).contains(&is_listed) {
-                    let problem = if is_listed {
-                        "is deleted, but listed"
-                    } else {
-                        "is not listed"
-                    };
-                    return Err(format!("{key:?} {problem}"));
-                }
-            }
+        let listed = list(cluster, layout, presentation, variant)?;
+        if listed != expected {
+            return Some(format!("{variant:?} lists {listed:?}, not {expected:?}"));
         }
     }
-    Ok(())
+    None
 }
 
-/// Lists every key. Returns `None` if some node cannot answer, which other checkers judge.
-fn list(
-    context: &CheckContext<'_>,
-    layout: &Layout,
-    reverse: bool,
-) -> Result<Option<Vec<Vec<u8>>>, String> {
-    let ask = |id, request: IndexRequest| request.read(context.cluster.node(id)?).ok()?;
-    let mut scan = Scan::new(Vec::new(), Quorum::default());
-    (scan.order, scan.content, scan.limit) = (Order::Required, Content::Keys, PAGE_KEYS);
-    scan.bounds.reverse = reverse;
-    let mut keys = Vec::new();
-    loop {
-        let plan = OrderedPlan::new(&scan, layout.stage().version, layout.placement());
-        let mut plan = plan.map_err(|error| error.message)?;
-        for (id, request) in plan.requests() {
-            let Some(slice) = ask(id, request) else {
-                return Ok(None);
-            };
-            plan.add_slice(id, slice);
-        }
-        for (id, request) in plan.lookups() {
-            let slice = ask(id, request);
-            let mut records = slice.iter().flat_map(|slice| slice.records());
-            if let Some((key, _)) = records.find(|(_, record)| record.values().next().is_some()) {
-                return Err(format!("the index of {id:?} lacks {key:?}"));
+/// Merges the records of each key's replicas. Returns `None` unless they all have their data.
+fn merged_records(cluster: &Cluster, layout: &Layout) -> Option<BTreeMap<Key, Siblings>> {
+    let mut merged = BTreeMap::<Key, Siblings>::new();
+    for member in layout.placement().ring.nodes() {
+        let node = cluster.node(member.id).filter(|it| !it.needs_resync())?;
+        for (key, _) in node.storage().try_records().ok()? {
+            // A listing has no preloaded rows.
+            let written = node.storage().engine().get(&key).ok()?;
+            if let Some(record) = written
+                && layout
+                    .placement()
+                    .replicas(key.token())
+                    .contains(&member.id)
+            {
+                merged.entry(key).or_default().join(&record);
             }
-            plan.add_lookup(id, slice);
-        }
-        let Ok(page) = plan.finish(PRESENTATION) else {
-            return Ok(None);
-        };
-        keys.extend(page.entries.into_iter().map(|entry| entry.key));
-        scan.cursor = page.cursor;
-        if scan.cursor.is_none() {
-            return Ok(Some(keys));
         }
     }
+    Some(merged)
+}
+
+/// Returns `None` if some node cannot answer.
+fn list(
+    cluster: &Cluster,
+    layout: &Layout,
+    presentation: Presentation,
+    variant: Variant,
+) -> Option<Vec<(String, Option<String>)>> {
+    let has_bug = cluster
+        .interceptor()
+        .is_some_and(|it| it.lists_from_one_replica());
+    let ask = |id: NodeId, request: IndexRequest| {
+        let node = if has_bug {
+            cluster.nodes().next()?
+        } else {
+            cluster.node(id)?
+        };
+        match variant.has_peers && id.0 % 2 == 1 {
+            true => request.read_for_peer(node).ok()?.map(Into::into),
+            false => request.read(node, Wait::Allowed).ok()?,
+        }
+    };
+    let mut scan = Scan::new(Vec::new(), Quorum::default());
+    (scan.order, scan.content, scan.limit) = (Order::Required, variant.content, PAGE_KEYS);
+    scan.bounds.reverse = variant.reverse;
+    let mut listed = Vec::new();
+    loop {
+        let plan = OrderedPlan::new(&scan, layout.stage().version, layout.placement());
+        let mut plan = plan.ok()?;
+        while let Some(requests) = plan.next_round() {
+            for (id, request) in requests {
+                plan.add_answer(id, Some(ask(id, request)?));
+            }
+        }
+        let page = plan.finish(presentation).ok()?;
+        listed.extend(page.entries.into_iter().map(identify));
+        scan.cursor = page.cursor;
+        if scan.cursor.is_none() {
+            return Some(listed);
+        }
+    }
+}
+
+/// Returns the key, and the context if the listing has one, which stands for the versions.
+fn identify(entry: Entry) -> (String, Option<String>) {
+    let key = String::from_utf8_lossy(&entry.key).into_owned();
+    (key, entry.context)
 }

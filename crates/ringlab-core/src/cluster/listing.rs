@@ -1,6 +1,6 @@
 //! Lists keys in byte order.
 //!
-//! A server's nodes each send a slice of records, which an [`OrderedPlan`](crate::store::api::OrderedPlan)
+//! A server's nodes each send a slice of their keys, which an [`OrderedPlan`](crate::store::api::OrderedPlan)
 //! merges. Here every node is at hand, so a listing walks their indexes side by side, and reads only the
 //! records that it returns. `cluster/tests/listing.rs` checks that both ways give the same entries.
 
@@ -13,7 +13,7 @@ use crate::store::api::{ApiResult, Listing, Scan, check_coverage, intact_tokens}
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::node::held_ranges;
-use crate::store::storage::{RangeSet, boundary};
+use crate::store::storage::{KeyMerge, KeySource, Lookahead, RangeSet, boundary};
 
 /// Takes a listed key and its record, and returns how many bytes they have added to the page.
 type Visitor<'a> = dyn FnMut(&[u8], &Record) -> Result<usize> + 'a;
@@ -43,10 +43,19 @@ impl Cluster {
         let nodes = sources.iter().map(|(id, _)| &self.driver.nodes()[id]);
         let stores = Vec::from_iter(nodes.map(|node| node.storage()));
         let indexes = stores.iter().map(|it| it.engine().live_keys(&range));
-        let mut keys = MergedKeys::new(indexes.collect(), range.reverse);
+        let indexes = indexes.map(|keys| Lookahead::new(keys.map(|key| (key, ()))));
+        let mut keys = KeyMerge::new(indexes.collect(), &range);
         let presentation = self.presentation();
         let (mut count, mut bytes) = (0, 0);
-        while let Some((name, holder)) = keys.next() {
+        while let Some((
+            holder,
+            &Lookahead {
+                current: Some((name, ())),
+                ..
+            },
+        )) = keys.first()
+        {
+            keys.skip();
             let key = Key::new(name).expect("the key has been stored");
             let read = |source: usize| stores[source].try_get(&key);
             let read = |source| read(source).expect("a disk in memory cannot fail");
@@ -68,7 +77,7 @@ impl Cluster {
             count += 1;
             if count == scan.limit || bytes >= Listing::BYTES_MAX {
                 let cursor = |next| scan.cursor_at(Some(&boundary(name, next)), true);
-                return Ok(keys.peek().map(cursor));
+                return Ok(keys.first().and_then(|(_, it)| it.key()).map(cursor));
             }
         }
         Ok(None)
@@ -102,50 +111,5 @@ impl Cluster {
             self.explain(error, &members)
         })?;
         Ok(answers)
-    }
-}
-
-/// Merges sorted sources into their distinct keys, each with the position of a source that has it.
-struct MergedKeys<'a, S> {
-    sources: Vec<S>,
-    /// The next key of each source that has one. The last comes first in the listing.
-    heads: Vec<(&'a [u8], usize)>,
-    reverse: bool,
-}
-
-impl<'a, S: Iterator<Item = &'a [u8]>> MergedKeys<'a, S> {
-    fn new(sources: Vec<S>, reverse: bool) -> Self {
-        let mut merged = Self {
-            heads: Vec::with_capacity(sources.len()),
-            sources,
-            reverse,
-        };
-        (0..merged.sources.len()).for_each(|source| merged.refill(source));
-        merged
-    }
-
-    fn peek(&self) -> Option<&'a [u8]> {
-        self.heads.last().map(|&(key, _)| key)
-    }
-
-    fn next(&mut self) -> Option<(&'a [u8], usize)> {
-        let (key, source) = self.heads.pop()?;
-        self.refill(source);
-        Some((key, source))
-    }
-
-    /// Adds the source's next key that is not among the heads already.
-    fn refill(&mut self, source: usize) {
-        for key in &mut self.sources[source] {
-            let place = self
-                .heads
-                .binary_search_by(|&(head, _)| match self.reverse {
-                    true => head.cmp(key),
-                    false => key.cmp(head),
-                });
-            if let Err(index) = place {
-                return self.heads.insert(index, (key, source));
-            }
-        }
     }
 }

@@ -53,7 +53,7 @@ pub use self::listing::{Bounds, Content, Entry, Listing, ListingArguments, Order
 pub use self::object::Object;
 pub(crate) use self::operation::check_key;
 pub use self::operation::{Arguments, Operation, Quorum, TTL_SECONDS, Write};
-pub use self::ordered::{IndexRequest, IndexSlice, OrderedPlan};
+pub use self::ordered::{IndexAnswer, IndexRequest, IndexSlice, OrderedPlan};
 pub use self::precondition::{Conditions, Evaluation, Precondition};
 pub(crate) use self::refusals::STOP_BEFORE_FORCE;
 pub use self::refusals::{no_space_to_copy, record_of, suggest_quorum};

@@ -12,6 +12,8 @@ pub(crate) mod engine;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) mod conformance;
 mod infallible;
+mod key_buffer;
+mod key_merge;
 mod key_range;
 mod load;
 pub(crate) mod lsm;
@@ -20,6 +22,7 @@ mod preloaded;
 mod ranges;
 mod release;
 mod scan;
+mod summary;
 mod tombstones;
 
 use std::borrow::Cow;
@@ -37,8 +40,10 @@ use preloaded::{PreloadedRow, PreloadedRows};
 use release::Sweep;
 
 pub(crate) use batch::Batch;
-pub(crate) use engine::{SequenceNumber, StorageEngine, Work};
-pub(crate) use key_range::{KeyRange, OrderedRecords, boundary};
+pub(crate) use engine::{SequenceNumber, StorageEngine, Wait, Work};
+pub(crate) use key_buffer::KeyBuffer;
+pub(crate) use key_merge::{KeyMerge, KeySource, Lookahead};
+pub(crate) use key_range::{KeyPage, KeyRange, boundary};
 pub(crate) use lsm::{Corruption, Lsm, LsmError, LsmSettings, Part, Task};
 pub(crate) use lsm::{
     OfflineStore, Safeguards, ScrubCursor, ballast, find_later_files, find_signs_of_older_manifest,
@@ -47,6 +52,7 @@ pub(crate) use lsm::{
 pub(crate) use memory::MemoryEngine;
 pub use ranges::RangeSet;
 pub(crate) use scan::{PAGE_BYTES, SLICE_BYTES};
+pub(crate) use summary::Summary;
 pub(crate) use tombstones::TombstoneScan;
 pub(crate) use tombstones::Tombstones;
 

@@ -1,5 +1,7 @@
 //! Answers gets on their callers' threads, by the core's direct path.
 
+mod sampling;
+
 use std::iter;
 use std::sync::atomic::Ordering;
 
@@ -7,6 +9,8 @@ use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::{Client, Fitness, Request};
 
 use super::Cluster;
+
+pub(super) use self::sampling::RepairSampling;
 
 impl Cluster {
     /// Tells the cluster that all its requests come from `count` threads.
@@ -40,6 +44,8 @@ impl Cluster {
             .idle()
             .read_directly(&round)?;
         drop(state);
+        let compares_all = self.repair_sampling.compares_all();
+        let read = if compares_all { read } else { read.of_quorum() };
         let answer = read.finish(|id, stage| {
             let state = self.state();
             state
@@ -47,7 +53,11 @@ impl Cluster {
                 .get(&id)?
                 .idle()
                 .record_at_once(client.key(), stage)
-        })?;
+        });
+        let Some(answer) = answer else {
+            self.repair_sampling.suspect_stale_replica();
+            return None;
+        };
         let may_answer = client.may_answer(&self.write_order.shared_sequencer(), &answer.siblings);
         may_answer.then_some(answer.siblings)
     }

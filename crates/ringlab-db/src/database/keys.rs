@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
-use ringlab_core::internal::api::{Deployment, Listing, Operation, Quorum, Reply};
+use ringlab_core::internal::api::{self, Deployment, Listing, Operation, Quorum, Reply, Scan};
 use ringlab_core::internal::kv::only_value;
 use ringlab_core::kv::{
     self, Bytes, IncrementOptions, ListOptions, Outcome, Page, ReadOptions, Store, TouchOptions,
@@ -136,16 +136,18 @@ impl Database {
         let (mut keys, mut cursor) = (Vec::new(), None);
         loop {
             let listing = ListOptions::key_listing(prefix.as_ref(), cursor)?;
-            let page = self.fill(listing).await?;
-            keys.extend(page.entries.into_iter().map(|entry| entry.key));
-            cursor = page.cursor;
+            let entries;
+            (entries, cursor) = self.fill(listing).await?.finish();
+            keys.extend(entries.into_iter().map(|entry| Bytes::from(entry.key)));
             if cursor.is_none() {
                 break;
             }
         }
         // Valkey's scan has no order, and may repeat a key.
-        keys.sort_unstable();
-        keys.dedup();
+        if !keys.is_sorted_by(|key, next| key < next) {
+            keys.sort_unstable();
+            keys.dedup();
+        }
         Ok(keys)
     }
 
@@ -155,7 +157,7 @@ impl Database {
     ///
     /// Fails like [`Self::list`], or if an option is invalid.
     pub async fn list_page(&self, options: ListOptions) -> kv::Result<Page> {
-        Ok(self.fill(options.into_listing()?).await?)
+        Ok(self.fill(options.into_listing()?).await?.into())
     }
 
     /// Atomically adds `by` to a counter, and returns the sum. A counter is stored as a decimal
@@ -247,15 +249,31 @@ impl Database {
         Ok(self.state.call(is_write, execute).await?)
     }
 
-    async fn fill(&self, mut listing: Listing) -> ApiResult<Page> {
+    /// Scans pages until the response is complete.
+    async fn fill(&self, mut listing: Listing) -> ApiResult<Listing> {
+        loop {
+            self.state.pacing.before_page().await;
+            let Some(page) = self.list_directly(listing.scan()) else {
+                break;
+            };
+            if !listing.add(page) {
+                return Ok(listing);
+            }
+        }
         let fill = |open: Arc<Open>| async move {
             loop {
                 let page = open.backend.scan(listing.scan()).await?;
                 if !listing.add(page) {
-                    return Ok(listing.into());
+                    return Ok(listing);
                 }
             }
         };
         self.state.call(false, fill).await
+    }
+
+    /// Reads a page on this thread. Returns `None` instead of waiting for a node or failing.
+    fn list_directly(&self, scan: &Scan) -> Option<api::Page> {
+        let open = self.state.enter().ok()?;
+        open.store.local_cluster()?.list_directly(scan)
     }
 }

@@ -1,5 +1,5 @@
-//! Makes readers yield periodically. A get can finish without ever blocking, so a loop of gets could otherwise
-//! starve other async tasks and the threads that carry out writes.
+//! Makes readers yield periodically. A get or a listing can finish without ever blocking, so a loop of them could
+//! otherwise starve other async tasks and the threads that carry out writes.
 
 use std::cell::Cell;
 use std::future::poll_fn;
@@ -43,15 +43,17 @@ impl Pacing {
             thread::yield_now();
         }
         // A loop that polls a key could otherwise keep the task that is to write it from ever running.
-        let mut must_yield = gets.is_multiple_of(GETS_PER_TASK_YIELD);
-        let poll = poll_fn(|context| {
-            if !std::mem::take(&mut must_yield) {
-                return Poll::Ready(());
-            }
-            context.waker().wake_by_ref();
-            Poll::Pending
-        });
-        poll.await;
+        if gets.is_multiple_of(GETS_PER_TASK_YIELD) {
+            yield_task().await;
+        }
+    }
+
+    /// Like [`Self::before_get`], for a page of a listing, which counts as enough gets to yield every time.
+    pub(super) async fn before_page(&self) {
+        if self.must_yield_thread(GETS_PER_THREAD_YIELD) {
+            thread::yield_now();
+        }
+        yield_task().await;
     }
 
     /// Returns whether this thread should yield to the OS scheduler now. `gets` is the number of gets that the
@@ -62,6 +64,18 @@ impl Pacing {
     fn must_yield_thread(&self, gets: u32) -> bool {
         gets.is_multiple_of(GETS_PER_THREAD_YIELD) && self.writes.load(Relaxed) > 0
     }
+}
+
+async fn yield_task() {
+    let mut must_yield = true;
+    let poll = poll_fn(|context| {
+        if !std::mem::take(&mut must_yield) {
+            return Poll::Ready(());
+        }
+        context.waker().wake_by_ref();
+        Poll::Pending
+    });
+    poll.await;
 }
 
 impl Drop for Writing {

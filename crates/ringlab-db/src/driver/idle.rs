@@ -4,8 +4,10 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, PoisonError};
 
 use crossbeam_utils::sync::{ShardedLock, ShardedLockWriteGuard};
+use ringlab_core::internal::api::{IndexAnswer, IndexRequest};
 use ringlab_core::internal::node::DirectRead;
 use ringlab_core::internal::protocol::Stage;
+use ringlab_core::internal::storage::Wait;
 use ringlab_core::store::Request;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
@@ -16,7 +18,8 @@ use crate::clock;
 /// Holds a node's driver between two of its turns, where any number of readers can share it.
 ///
 /// Before each turn, the node's thread waits for the readers that are present, and new ones are turned away.
-/// Each holds the lock for one lookup in memory or in the operating system's cache. A reader never owns the
+/// Each holds the lock for one lookup or one slice of a listing, and reads only memory and the operating
+/// system's cache. A reader never owns the
 /// driver, so the node's directory is released by the node's own thread.
 ///
 /// The lock is sharded by thread, so that readers do not write to the same cache line.
@@ -58,6 +61,11 @@ impl IdleNode {
     /// Calls `Node::record_at_once`, unless the node is busy.
     pub(crate) fn record_at_once(&self, key: &Key, stage: Stage) -> Option<Siblings> {
         self.look(|driver| driver.node.record_at_once(key, stage))
+    }
+
+    /// Answers a listing's request, unless the node is busy, or the request fails or would have to wait.
+    pub(crate) fn read_index(&self, request: &IndexRequest) -> Option<IndexAnswer> {
+        self.look(|driver| request.read(&driver.node, Wait::Never).ok()?)
     }
 
     /// Runs `action` while a reader is present.

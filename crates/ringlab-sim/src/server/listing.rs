@@ -3,6 +3,7 @@
 use ringlab_core::internal::api::{
     ApiResult, Entry, IndexRequest, Listing, OrderedPlan, Page, Presentation, Scan, ScanPlan, Slice,
 };
+use ringlab_core::internal::storage::Wait;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::protocol::layout::Layout;
 
@@ -37,17 +38,8 @@ fn ordered_page<'a>(
     layout: &Layout,
     reach: &dyn Fn(NodeId) -> Option<&'a Node>,
 ) -> ApiResult<Page> {
-    let mut plan = OrderedPlan::new(scan, layout.stage().version, layout.placement())?;
-    let ask = |id, request: IndexRequest| request.read(reach(id)?).ok()?;
-    for (id, request) in plan.requests() {
-        if let Some(slice) = ask(id, request) {
-            plan.add_slice(id, slice);
-        }
-    }
-    for (id, request) in plan.lookups() {
-        plan.add_lookup(id, ask(id, request));
-    }
-    plan.finish(presentation)
+    let ask = |id, request: IndexRequest| request.read(reach(id)?, Wait::Allowed).ok()?;
+    OrderedPlan::new(scan, layout.stage().version, layout.placement())?.run(presentation, ask)
 }
 
 /// Continues from a cursor in the link of an earlier release.

@@ -8,24 +8,24 @@ use super::programs::{Program, programs};
 use super::three;
 use crate::kv::{Code, Entry, ListOptions, Page, Result};
 use crate::property::holds;
+use crate::ring::NodeId;
 use crate::store::api::{IndexRequest, OrderedPlan};
+use crate::store::storage::Wait;
 use crate::{Cluster, Node};
 
-/// Reads a page as a server does.
-fn planned_page(cluster: &Cluster, options: ListOptions) -> Result<Page> {
-    let ask = |id, request: IndexRequest| request.read(cluster.driver.nodes().get(&id)?).unwrap();
+/// Reads a page as a server does whose peers are the nodes from `first_peer` on.
+fn planned_page(cluster: &Cluster, options: ListOptions, first_peer: u32) -> Result<Page> {
+    let ask = |id: NodeId, request: IndexRequest| {
+        let node = cluster.driver.nodes().get(&id)?;
+        match id.0 < first_peer {
+            true => request.read(node, Wait::Allowed).unwrap(),
+            false => request.read_for_peer(node).unwrap().map(Into::into),
+        }
+    };
     let mut listing = options.into_listing()?;
     loop {
-        let mut plan = OrderedPlan::new(listing.scan(), cluster.version, &cluster.placement)?;
-        for (id, request) in plan.requests() {
-            if let Some(slice) = ask(id, request) {
-                plan.add_slice(id, slice);
-            }
-        }
-        for (id, request) in plan.lookups() {
-            plan.add_lookup(id, ask(id, request));
-        }
-        let page = plan.finish(cluster.presentation())?;
+        let plan = OrderedPlan::new(listing.scan(), cluster.version, &cluster.placement)?;
+        let page = plan.run(cluster.presentation(), ask)?;
         if !listing.add(page) {
             return Ok(listing.into());
         }
@@ -49,8 +49,10 @@ fn all_pages(
 
 fn compare(cluster: &Cluster, options: &ListOptions) -> Result<(), TestCaseError> {
     let listed = all_pages(options.clone(), |options| cluster.list_page(options));
-    let planned = all_pages(options.clone(), |options| planned_page(cluster, options));
-    prop_assert_eq!(listed, planned, "{:?}", options);
+    for first_peer in [1, u32::MAX] {
+        let planned = all_pages(options.clone(), |it| planned_page(cluster, it, first_peer));
+        prop_assert_eq!(&listed, &planned, "{:?}", options);
+    }
     Ok(())
 }
 

@@ -1,28 +1,35 @@
-//! Lists a cluster's keys in byte order. One page takes up to two rounds:
+//! Lists a cluster's keys in byte order. A page is read in rounds:
 //!
-//! 1. Every node reads the first keys of the range from its index. The page ends where the first of
-//!    them stopped, because only up to there has every node been heard.
-//! 2. An index omits deleted keys. So a replica that did not report a key of the page is asked for
-//!    its record, which may be a tombstone that the others have missed. Replicas that agree need no
-//!    second round.
+//! 1. Every node reads the first keys of the range from its index, each with a [`Summary`] of its record. The
+//!    page ends where the first of them stopped, because only up to there has every node been heard.
+//! 2. If a key's replicas gave the same summary, one of them is asked for the record, unless the summary is
+//!    all that the listing needs. Otherwise all are asked, and their records are merged. That includes a
+//!    replica that did not report the key: an index omits tombstones, and the others may have missed this one.
+//! 3. If a record no longer matches its summary, or its replica has failed, the other replicas are asked too.
 
-use std::collections::BTreeMap;
+mod request;
+
 use std::mem::take;
 
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
-use super::scan::{Presentation, SLICE_BYTES, check_coverage, intact_tokens};
-use super::{ApiResult, Code, Page, Scan};
+use self::request::Selection;
+use super::scan::{Presentation, SLICE_BYTES, check_coverage};
+use super::{ApiResult, Content, Entry, Object, Page, Scan};
 use crate::ring::NodeId;
-use crate::sorted::SortedMap;
+use crate::ring::hash::{Token, token};
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
-use crate::store::node::{Node, held_ranges};
+use crate::store::node::held_ranges;
 use crate::store::protocol::layout::Placement;
-use crate::store::storage::disk::Disk;
-use crate::store::storage::{KeyRange, OrderedRecords, RangeSet, StorageEngine, boundary};
+use crate::store::storage::{KeyMerge, KeyRange, Lookahead, RangeSet, Summary, boundary};
+
+pub use self::request::{IndexAnswer, IndexRequest, IndexSlice};
 
 /// The reading of one page under one placement.
+///
+/// The driver calls [`Self::next_round`] until that returns `None`, and passes the outcome of each request
+/// to [`Self::add_answer`].
 #[derive(Debug)]
 pub struct OrderedPlan<'a> {
     scan: &'a Scan,
@@ -34,49 +41,50 @@ pub struct OrderedPlan<'a> {
     range: KeyRange,
     /// Whether keys may follow `range`.
     has_more: bool,
-    /// The tokens that each node has answered for.
-    answered: SortedMap<NodeId, RangeSet>,
-    /// The page's keys, in byte order.
-    candidates: BTreeMap<SmallVec<[u8; 24]>, Candidate>,
+    round: Round,
+    /// The nodes that have answered in the first round.
+    sources: Vec<Source>,
+    /// The page's keys, in the listing's order. Those beyond `range` no longer count.
+    candidates: Vec<Candidate>,
 }
 
 #[derive(Debug)]
-struct Candidate {
-    key: Key,
-    record: Siblings,
-    reporters: SmallVec<[NodeId; 4]>,
+enum Round {
+    Start,
+    /// The first round, with the answer of each source.
+    Keys(Vec<IndexAnswer>),
+    Records,
 }
 
-/// A request to one node. It is part of the protocol between processes, so its encoding is frozen.
-#[derive(Clone, Debug)]
-#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
-pub struct IndexRequest {
-    /// The caller's layout version.
-    version: u64,
-    /// The placement in which the node owns `tokens`.
-    placement: Placement,
+#[derive(Debug)]
+struct Source {
+    node: NodeId,
+    /// The tokens that the node answers for, which are none once it has failed.
     tokens: RangeSet,
-    selection: Selection,
+    /// The candidates whose records it is to be asked for in the next round, by position.
+    due: Vec<usize>,
+    /// Those that it has been asked for in this round.
+    asked: Vec<usize>,
 }
 
-#[derive(Clone, Debug)]
-#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
-enum Selection {
-    /// Up to this many of the range's first keys that have a value.
-    First(KeyRange, u32),
-    /// These keys, even if they are deleted.
-    Keys(Vec<Key>),
-}
-
-/// A node's answer to an [`IndexRequest`]. Its encoding is frozen too.
 #[derive(Debug)]
-#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
-pub struct IndexSlice {
-    records: Vec<(Key, Siblings)>,
-    /// The tokens that the node answers for.
-    complete: RangeSet,
-    /// Where the node stopped, unless it reached the end of the range.
-    boundary: Option<Vec<u8>>,
+enum Candidate {
+    /// The replicas agree that the key has a value until `deadline`, and the listing needs no more.
+    Known { key: Vec<u8>, deadline: u64 },
+    Lookup {
+        key: Key,
+        /// The merge of the records that have arrived.
+        record: Siblings,
+        /// The summary that all replicas gave, while one of them is asked for the record.
+        expected: Option<Summary>,
+    },
+}
+
+/// What one source said about a key in the first round.
+struct Report<'a> {
+    source: usize,
+    summary: Summary,
+    record: Option<&'a Siblings>,
 }
 
 impl<'a> OrderedPlan<'a> {
@@ -93,69 +101,60 @@ impl<'a> OrderedPlan<'a> {
             needed: scan.replicas_needed(placement)?,
             range: scan.range()?,
             has_more: false,
-            answered: SortedMap::new(),
-            candidates: BTreeMap::new(),
+            round: Round::Start,
+            sources: Vec::new(),
+            candidates: Vec::new(),
         })
     }
 
-    /// Returns the requests of the first round. Pass each answer to [`Self::add_slice`].
-    #[must_use]
-    pub fn requests(&self) -> Vec<(NodeId, IndexRequest)> {
-        let limit = u32::try_from(self.scan.window()).unwrap_or(u32::MAX);
-        let selection = Selection::First(self.range.clone(), limit);
-        let owners = held_ranges(&self.placement.ring, self.placement.sizes.replication);
-        let request = |(id, tokens)| (id, self.request(tokens, selection.clone()));
-        owners.into_iter().map(request).collect()
-    }
-
-    /// Adds a node's answer in the first round.
-    pub fn add_slice(&mut self, node: NodeId, slice: IndexSlice) {
-        self.answered.insert(node, slice.complete);
-        if let Some(boundary) = slice.boundary {
-            self.stop_at(boundary);
-        }
-        for (key, record) in slice.records {
-            if let Some(candidate) = self.candidates.get_mut(key.bytes()) {
-                candidate.record.join(&record);
-                candidate.reporters.push(node);
-            } else {
-                let (bytes, reporters) = (key.bytes().into(), smallvec![node]);
-                let candidate = Candidate {
-                    key,
-                    record,
-                    reporters,
-                };
-                self.candidates.insert(bytes, candidate);
+    /// Runs all rounds, for a driver that can `ask` each node at once.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::finish`].
+    pub fn run(
+        mut self,
+        presentation: Presentation,
+        mut ask: impl FnMut(NodeId, IndexRequest) -> Option<IndexAnswer>,
+    ) -> ApiResult<Page> {
+        while let Some(requests) = self.next_round() {
+            for (node, request) in requests {
+                self.add_answer(node, ask(node, request));
             }
         }
+        self.finish(presentation)
     }
 
-    /// Ends the first round, and returns the requests of the second. Pass the outcome of each to
-    /// [`Self::add_lookup`].
-    pub fn lookups(&mut self) -> Vec<(NodeId, IndexRequest)> {
-        self.cut_to_page();
-        let lookup = |(&id, tokens): (&NodeId, &RangeSet)| {
-            let unreported = self.candidates.values().filter(|candidate| {
-                tokens.contains(candidate.key.token()) && !candidate.reporters.contains(&id)
-            });
-            let keys: Vec<Key> = unreported.map(|candidate| candidate.key.clone()).collect();
-            (!keys.is_empty()).then(|| (id, self.request(tokens.clone(), Selection::Keys(keys))))
-        };
-        self.answered.iter().filter_map(lookup).collect()
-    }
-
-    /// Adds a node's answer in the second round. Without one, the node no longer counts towards the
-    /// quorum.
-    pub fn add_lookup(&mut self, node: NodeId, slice: Option<IndexSlice>) {
-        let Some(slice) = slice else {
-            self.answered.remove(&node);
-            return;
-        };
-        self.answered.insert(node, slice.complete);
-        for (key, record) in slice.records {
-            if let Some(candidate) = self.candidates.get_mut(key.bytes()) {
-                candidate.record.join(&record);
+    /// Ends the current round, and returns the requests of the next, if the page needs another.
+    pub fn next_round(&mut self) -> Option<Vec<(NodeId, IndexRequest)>> {
+        match std::mem::replace(&mut self.round, Round::Records) {
+            Round::Start => {
+                self.round = Round::Keys(Vec::new());
+                return Some(self.key_requests());
             }
+            Round::Keys(answers) => self.merge_keys(&answers),
+            Round::Records => {}
+        }
+        let sources = 0..self.sources.len();
+        let requests = Vec::from_iter(sources.filter_map(|source| self.record_request(source)));
+        (!requests.is_empty()).then_some(requests)
+    }
+
+    /// Adds the outcome of a request. A node without an answer no longer counts towards the quorum.
+    pub fn add_answer(&mut self, node: NodeId, answer: Option<IndexAnswer>) {
+        if let Round::Keys(answers) = &mut self.round {
+            if let Some(mut answer) = answer {
+                answer.summarize_records();
+                self.sources.push(Source {
+                    node,
+                    tokens: take(&mut answer.complete),
+                    due: Vec::new(),
+                    asked: Vec::new(),
+                });
+                answers.push(answer);
+            }
+        } else if let Some(source) = self.sources.iter().position(|it| it.node == node) {
+            self.add_records(source, answer.unwrap_or_default());
         }
     }
 
@@ -163,21 +162,26 @@ impl<'a> OrderedPlan<'a> {
     ///
     /// # Errors
     ///
-    /// Fails with [`Code::QuorumUnreachable`] if too few nodes answered for some token, or with
-    /// another code if a value cannot be decoded.
+    /// Fails with [`QuorumUnreachable`](super::Code::QuorumUnreachable) if too few nodes answered for some
+    /// token, or with another code if a value cannot be decoded.
     pub fn finish(mut self, presentation: Presentation) -> ApiResult<Page> {
-        let all = RangeSet::default().complement();
-        check_coverage(&all, self.needed, take(&mut self.answered).into_values())?;
-        let mut entries = Vec::new();
-        for Candidate { key, record, .. } in take(&mut self.candidates).into_values() {
-            entries.extend(presentation.entry(&key, record, self.scan.content)?);
-        }
-        if self.range.reverse {
-            entries.reverse();
-        }
-        if let Some([last, next, ..]) = entries.get(self.scan.limit.saturating_sub(1)..) {
-            self.stop_at(boundary(&last.key, &next.key));
-            entries.truncate(self.scan.limit);
+        let answered = take(&mut self.sources).into_iter().map(|it| it.tokens);
+        check_coverage(&RangeSet::default().complement(), self.needed, answered)?;
+        let mut candidates = take(&mut self.candidates);
+        candidates.truncate(candidates.partition_point(|it| self.range.contains(it.key())));
+        let mut entries = Vec::<Entry>::with_capacity(candidates.len().min(self.scan.limit));
+        let mut bytes = 0;
+        for candidate in candidates {
+            let Some(entry) = candidate.into_entry(presentation, self.scan.content)? else {
+                continue;
+            };
+            let is_full = entries.len() >= self.scan.limit || bytes >= SLICE_BYTES;
+            if is_full && let Some(last) = entries.last() {
+                self.stop_at(boundary(&last.key, &entry.key));
+                break;
+            }
+            bytes += Object::json_bytes(&entry.objects) as u64;
+            entries.push(entry);
         }
         let stop = match self.range.reverse {
             true => self.range.start,
@@ -189,17 +193,150 @@ impl<'a> OrderedPlan<'a> {
         Ok(Page { entries, cursor })
     }
 
-    /// Drops the keys beyond the page's end or its window.
-    fn cut_to_page(&mut self) {
-        let mut keys = Vec::from_iter(self.candidates.keys());
-        keys.retain(|key| self.range.contains(key));
-        if self.range.reverse {
-            keys.reverse();
+    fn key_requests(&self) -> Vec<(NodeId, IndexRequest)> {
+        let limit = u32::try_from(self.scan.window()).unwrap_or(u32::MAX);
+        let owners = held_ranges(&self.placement.ring, self.placement.sizes.replication);
+        let selection = || Selection::First(self.range.clone(), limit);
+        let request = |(id, tokens)| (id, self.request(tokens, selection()));
+        owners.into_iter().map(request).collect()
+    }
+
+    /// Turns the keys that the sources have reported into candidates, up to the page's end or its window.
+    fn merge_keys(&mut self, answers: &[IndexAnswer]) {
+        let reports = answers.iter().enumerate().map(|(source, answer)| {
+            let mut records = answer.records.iter().map(|(_, record)| record);
+            Lookahead::new(answer.keys.iter().map(move |(key, summary)| {
+                let record = records.next();
+                let report = Report {
+                    source,
+                    summary,
+                    record,
+                };
+                (key, report)
+            }))
+        });
+        let mut merge = KeyMerge::new(reports.collect(), &self.range);
+        for boundary in answers.iter().filter_map(|answer| answer.boundary.clone()) {
+            self.stop_at(boundary);
         }
-        if let Some([last, next, ..]) = keys.get(self.scan.window().saturating_sub(1)..) {
-            self.stop_at(boundary(last, next));
+        let most_keys = answers.iter().map(|answer| answer.keys.len()).max();
+        self.candidates.reserve(most_keys.unwrap_or_default());
+        while let Some(&(key, _)) = merge.first().and_then(|(_, it)| it.current.as_ref()) {
+            if self.has_more && !self.range.contains(key) {
+                break;
+            }
+            if self.candidates.len() >= self.scan.window()
+                && let Some(last) = self.candidates.last()
+            {
+                self.stop_at(boundary(last.key(), key));
+                break;
+            }
+            let holders = merge.holders().filter_map(|(_, it)| it.current.as_ref());
+            let reports = SmallVec::<[_; 4]>::from_iter(holders.map(|(_, report)| report));
+            self.add_candidate(key, &reports);
+            drop(reports);
+            merge.skip();
         }
-        self.candidates.retain(|key, _| self.range.contains(key));
+    }
+
+    /// Adds a key that at least one source has reported, and notes whose records it needs.
+    fn add_candidate(&mut self, key: &[u8], reports: &[&Report<'_>]) {
+        let summary = reports[0].summary;
+        // The first test saves hashing the key where every node has every key.
+        let is_reported_by_all = reports.len() == self.sources.len()
+            || reports.len() == self.replicas(token(key)).count();
+        let is_agreed = is_reported_by_all && reports.iter().all(|it| it.summary == summary);
+        if is_agreed
+            && self.scan.content == Content::Keys
+            && let Some(deadline) = summary.deadline()
+        {
+            let key = key.to_vec();
+            return self.candidates.push(Candidate::Known { key, deadline });
+        }
+        let Ok(key) = Key::new(key) else { return };
+        let (position, mut expected) = (self.candidates.len(), None);
+        let mut record = Siblings::default();
+        let sent = reports.iter().filter_map(|report| report.record);
+        sent.for_each(|sent| record.join(sent));
+        if !is_agreed {
+            let has_sent = |source| {
+                reports
+                    .iter()
+                    .any(|it| it.source == source && it.record.is_some())
+            };
+            self.ask_replicas(position, key.token(), has_sent);
+        } else if record.is_empty() {
+            // Records are stored in token order, so each replica then caches only its share of the blocks.
+            let chosen = (u128::from(key.token().0) * reports.len() as u128) >> u64::BITS;
+            self.sources[reports[chosen as usize].source]
+                .due
+                .push(position);
+            expected = Some(summary);
+        }
+        self.candidates.push(Candidate::Lookup {
+            key,
+            record,
+            expected,
+        });
+    }
+
+    /// Returns the request for the records that are due from a source, if any are.
+    fn record_request(&mut self, source: usize) -> Option<(NodeId, IndexRequest)> {
+        let mut due = take(&mut self.sources[source].due);
+        due.sort_unstable();
+        due.truncate(due.partition_point(|&it| self.range.contains(self.candidates[it].key())));
+        let keys = due.iter().filter_map(|&it| match &self.candidates[it] {
+            Candidate::Lookup { key, .. } => Some(key.clone()),
+            Candidate::Known { .. } => None,
+        });
+        let keys = Vec::from_iter(keys);
+        self.sources[source].asked = due;
+        let Source { node, tokens, .. } = &self.sources[source];
+        (!keys.is_empty()).then(|| (*node, self.request(tokens.clone(), Selection::Keys(keys))))
+    }
+
+    fn add_records(&mut self, source: usize, answer: IndexAnswer) {
+        self.sources[source].tokens = answer.complete;
+        if let Some(boundary) = answer.boundary {
+            self.stop_at(boundary);
+        }
+        let mut records = answer.records.into_iter().peekable();
+        for position in take(&mut self.sources[source].asked) {
+            let Candidate::Lookup {
+                key,
+                record,
+                expected,
+            } = &mut self.candidates[position]
+            else {
+                continue;
+            };
+            match records.next_if(|(sent, _)| sent == key) {
+                Some((_, sent)) if record.is_empty() => *record = sent,
+                Some((_, sent)) => record.join(&sent),
+                None => {}
+            }
+            // A record that is missing because the node stopped before it lies beyond the page, and is not
+            // asked for again.
+            if expected.take().is_some_and(|it| it != Summary::of(record)) {
+                let token = key.token();
+                self.ask_replicas(position, token, |other| other == source);
+            }
+        }
+    }
+
+    /// Notes that the record of a candidate is due from each of its replicas that has not sent it.
+    fn ask_replicas(&mut self, position: usize, token: Token, has_sent: impl Fn(usize) -> bool) {
+        for (index, source) in self.sources.iter_mut().enumerate() {
+            if source.tokens.contains(token) && !has_sent(index) {
+                source.due.push(position);
+            }
+        }
+    }
+
+    fn replicas(&self, token: Token) -> impl Iterator<Item = &Source> {
+        self.sources
+            .iter()
+            .filter(move |it| it.tokens.contains(token))
     }
 
     fn stop_at(&mut self, boundary: Vec<u8>) {
@@ -217,47 +354,24 @@ impl<'a> OrderedPlan<'a> {
     }
 }
 
-impl IndexSlice {
-    /// Returns the records that the node sent.
-    #[must_use]
-    pub fn records(&self) -> &[(Key, Siblings)] {
-        &self.records
+impl Candidate {
+    fn key(&self) -> &[u8] {
+        match self {
+            Self::Known { key, .. } => key,
+            Self::Lookup { key, .. } => key.bytes(),
+        }
     }
-}
 
-impl IndexRequest {
-    /// Answers the request. Returns `None` if the node may not have the tokens, or is rebuilding
-    /// a part of its index that was corrupt.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the node cannot read its storage.
-    pub fn read<D: Disk>(&self, node: &Node<D>) -> ApiResult<Option<IndexSlice>> {
-        let engine = node.storage().engine();
-        let intact = intact_tokens(node, self.version, &self.placement, &self.tokens);
-        let Some(complete) = intact else {
-            return Ok(None);
-        };
-        let found = match &self.selection {
-            Selection::First(range, limit) => {
-                engine.scan_ordered(range, &complete, *limit as usize, SLICE_BYTES)
+    /// Returns `None` if the key is deleted or has expired.
+    fn into_entry(self, presentation: Presentation, content: Content) -> ApiResult<Option<Entry>> {
+        match self {
+            Self::Known { key, deadline } => {
+                Ok((presentation.unix_millis < deadline).then(|| Entry {
+                    key,
+                    ..Entry::default()
+                }))
             }
-            Selection::Keys(keys) => {
-                let read = |key: &Key| {
-                    let record = engine.get(key).transpose()?;
-                    Some(record.map(|record| (key.clone(), record.into_owned())))
-                };
-                let intact = keys.iter().filter(|key| complete.contains(key.token()));
-                let records: Result<_, _> = intact.filter_map(read).collect();
-                let boundary = None;
-                records.map(|records| Some(OrderedRecords { records, boundary }))
-            }
-        };
-        let found = found.map_err(|error| Code::Internal.error(error))?;
-        Ok(found.map(|found| IndexSlice {
-            records: found.records,
-            complete,
-            boundary: found.boundary,
-        }))
+            Self::Lookup { key, record, .. } => presentation.entry(&key, record, content),
+        }
     }
 }

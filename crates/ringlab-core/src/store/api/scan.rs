@@ -177,12 +177,11 @@ impl Presentation {
     }
 
     /// Returns `None` if the key is deleted or has expired.
-    pub(crate) fn entry(
-        self,
-        key: &Key,
-        record: Siblings,
-        content: Content,
-    ) -> ApiResult<Option<Entry>> {
+    ///
+    /// # Errors
+    ///
+    /// Fails if a value cannot be decoded.
+    pub fn entry(self, key: &Key, record: Siblings, content: Content) -> ApiResult<Option<Entry>> {
         let Some(record) = self.visible(record) else {
             return Ok(None);
         };

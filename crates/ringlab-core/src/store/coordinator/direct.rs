@@ -45,8 +45,8 @@ pub struct DirectRead<'a> {
     if_agreed: Agreed<'a>,
     /// The coordinator's stage, at which the other replicas must be too.
     stage: Stage,
-    /// Whether the other replicas are known to have the coordinator's record.
-    stands_for_all: bool,
+    /// How many replicas must have the coordinator's record, including the coordinator.
+    compared: usize,
 }
 
 /// A request whose replicas all have the same record.
@@ -104,7 +104,9 @@ impl<'a> DirectRead<'a> {
         let needed = config.quorum_size(request.command.kind(), placement.sizes, count);
         Some(Self {
             stage: view.layout.stage(),
-            stands_for_all,
+            // R replicas would be enough for the answer. Looking at all keeps read repair, because any
+            // difference then goes to the path with messages.
+            compared: if stands_for_all { 1 } else { replicas.len() },
             if_agreed: Agreed {
                 request,
                 config,
@@ -113,6 +115,12 @@ impl<'a> DirectRead<'a> {
                 record,
             },
         })
+    }
+
+    /// Compares only R replicas, which gives the same guarantees for a get, but repairs none of the others.
+    pub fn of_quorum(mut self) -> Self {
+        self.compared = self.compared.min(self.if_agreed.needed);
+        self
     }
 
     /// Answers the get, or returns `None` if the driver must send it as usual. `look` is
@@ -131,13 +139,9 @@ impl<'a> DirectRead<'a> {
         mut look: impl FnMut(NodeId, Stage) -> Option<Siblings>,
     ) -> Option<Agreed<'a>> {
         let agreed = self.if_agreed;
-        if !self.stands_for_all {
-            // R replicas would be enough for the answer. Looking at all keeps read repair, because any
-            // difference then goes to the path with messages.
-            for &other in &agreed.replicas[1..] {
-                if look(other, self.stage)? != agreed.record {
-                    return None;
-                }
+        for &other in &agreed.replicas[1..self.compared] {
+            if look(other, self.stage)? != agreed.record {
+                return None;
             }
         }
         Some(agreed)

@@ -17,6 +17,7 @@
 mod bytes;
 mod confirmation;
 pub(crate) mod context;
+mod digest;
 mod expiry;
 mod fencing;
 mod renewal;

@@ -61,6 +61,13 @@ impl<D: Disk> Node<D> {
         self.recovery.is_verifying()
     }
 
+    /// Returns whether this node has lost data that it has yet to fetch from its peers.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn needs_resync(&self) -> bool {
+        self.damage().needs_resync()
+    }
+
     /// Returns why this node cannot read one of its files, and the ranges for which it may therefore
     /// decline requests. It keeps the file, and recovers by itself once the cause is gone.
     #[must_use]

@@ -12,7 +12,16 @@ use crate::store::model::version::Siblings;
 /// Maximum number of keys that `remove` buffers at once.
 const REMOVE_BATCH_KEYS: usize = 1_024;
 /// The fixed cost of processing an entry, in bytes of budget.
-pub(super) const ENTRY_COST_BYTES: u64 = 64;
+pub(crate) const ENTRY_COST_BYTES: u64 = 64;
+
+/// Whether a read may wait for the disk, or for other slow work.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Wait {
+    /// It may, because it runs on the node's own thread.
+    Allowed,
+    /// It gives up instead, and the caller repeats it on that thread.
+    Never,
+}
 
 /// The position of a write among all writes since the engine was opened, starting at 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

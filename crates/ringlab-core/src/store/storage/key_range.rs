@@ -1,6 +1,8 @@
 //! Ranges of keys in byte order, for ordered listings.
 
-use crate::store::model::pair::Key;
+use std::ops::Bound;
+
+use super::KeyBuffer;
 use crate::store::model::version::Siblings;
 
 /// The keys from `start` up to `end`, in one direction.
@@ -14,10 +16,10 @@ pub(crate) struct KeyRange {
     pub(crate) reverse: bool,
 }
 
-/// The first records of a [`KeyRange`].
+/// The first keys of a [`KeyRange`], in its direction.
 #[derive(Debug, Default)]
-pub(crate) struct OrderedRecords {
-    pub(crate) records: Vec<(Key, Siblings)>,
+pub(crate) struct KeyPage {
+    pub(crate) keys: KeyBuffer,
     /// The [`boundary`] after the last key that was examined, or `None` at the end of the range.
     pub(crate) boundary: Option<Vec<u8>>,
 }
@@ -25,6 +27,16 @@ pub(crate) struct OrderedRecords {
 impl KeyRange {
     pub(crate) fn contains(&self, key: &[u8]) -> bool {
         *self.start <= *key && self.end.as_deref().is_none_or(|end| key < end)
+    }
+
+    /// Returns the bounds for `BTreeMap::range`, which panics if the end is below the start.
+    pub(super) fn bounds(&self) -> (Bound<&[u8]>, Bound<&[u8]>) {
+        let start = &self.start[..];
+        let end = self.end.as_deref().map(|end| end.max(start));
+        (
+            Bound::Included(start),
+            end.map_or(Bound::Unbounded, Bound::Excluded),
+        )
     }
 
     /// Returns the bound at which a listing of the range begins, if it has one there.
@@ -68,6 +80,7 @@ pub(crate) fn boundary(one: &[u8], other: &[u8]) -> Vec<u8> {
     one.max(other)[..=common_prefix(one, other)].to_vec()
 }
 
+#[inline]
 pub(super) fn common_prefix(one: &[u8], other: &[u8]) -> usize {
     one.iter().zip(other).take_while(|(a, b)| a == b).count()
 }

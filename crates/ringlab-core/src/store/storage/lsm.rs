@@ -326,7 +326,7 @@ impl<D: Disk> Lsm<D> {
 
     /// Returns the record of `key`, which is empty if there is none. Returns `None` if that would take a
     /// block that neither the engine nor the operating system has cached, or if the record is damaged.
-    pub(super) fn get_cached(&self, key: &Key) -> Option<Cow<'_, Siblings>> {
+    pub(crate) fn get_cached(&self, key: &Key) -> Option<Cow<'_, Siblings>> {
         if let Some(record) = self.find_unflushed(key) {
             return Some(Cow::Borrowed(record));
         }
@@ -340,7 +340,7 @@ impl<D: Disk> Lsm<D> {
         };
         for table in self.tables.iter().rev() {
             for index in table.blocks_with(key.token()) {
-                if let Some(block) = self.cache.read().get(table, index) {
+                if let Some(block) = self.cache.read().get(&**table, index) {
                     if let Some(encoded) = block.find(key).ok()? {
                         return record_of(encoded);
                     }
@@ -349,7 +349,7 @@ impl<D: Disk> Lsm<D> {
                     let bytes_max = self.settings.cache_bytes;
                     self.cache
                         .write()
-                        .insert(table, index, block.clone(), bytes_max);
+                        .insert(&**table, index, block.clone(), bytes_max);
                     if let Some(encoded) = sstable::find_in(&block, key.bytes()).ok()? {
                         return record_of(&block[encoded]);
                     }

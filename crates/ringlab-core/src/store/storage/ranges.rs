@@ -153,6 +153,11 @@ impl RangeSet {
         at_least.pop().unwrap_or_default()
     }
 
+    /// Returns whether the set has every token.
+    pub(crate) fn is_everything(&self) -> bool {
+        self.width() > u128::from(u64::MAX)
+    }
+
     /// Sorts `spans` and merges those that overlap or touch. O(n log n).
     fn merged(mut spans: Vec<(u64, u64)>) -> Self {
         // The stable sort merges presorted runs, which keeps `union` linear.

@@ -1,7 +1,8 @@
 //! Sends the requests of an [`OrderedPlan`] to the nodes of this process and to its peers.
 
 use futures_util::future::join_all;
-use ringlab_core::internal::api::{IndexRequest, IndexSlice, OrderedPlan, Page, Scan};
+use ringlab_core::internal::api::{IndexAnswer, IndexRequest, IndexSlice, OrderedPlan, Page, Scan};
+use ringlab_core::internal::storage::Wait;
 use ringlab_core::ring::NodeId;
 use ringlab_wire::{Call, Reply};
 
@@ -10,45 +11,79 @@ use crate::api_error::ApiResult;
 use crate::cluster::{Cluster, View};
 
 impl Cluster {
-    pub(super) async fn ordered_page(&self, scan: &Scan, view: &View) -> ApiResult<Page> {
-        let (version, placement) = (view.layout.stage().version, view.layout.placement());
-        let mut plan = OrderedPlan::new(scan, version, placement)?;
-        for (id, slice) in self.ask_all(plan.requests(), view).await {
-            if let Some(slice) = slice {
-                plan.add_slice(id, slice);
+    /// Reads a page on the caller's thread, or returns `None` if that would mean waiting or failing.
+    pub(crate) fn list_directly(&self, scan: &Scan) -> Option<Page> {
+        // The page ends before another could miss its slot, so a free one is enough.
+        if self.peers.is_some() || !scan.is_ordered() || !self.limits.scans.has_room() {
+            return None;
+        }
+        let view = self.view();
+        let mut plan = plan(scan, &view).ok()?;
+        while let Some(requests) = plan.next_round() {
+            for (id, request) in requests {
+                plan.add_answer(id, Some(self.ask_idle_node(id, &request, &view)?));
             }
         }
-        for (id, slice) in self.ask_all(plan.lookups(), view).await {
-            plan.add_lookup(id, slice);
+        plan.finish(self.presentation(&view)).ok()
+    }
+
+    pub(super) async fn ordered_page(&self, scan: &Scan, view: &View) -> ApiResult<Page> {
+        let mut plan = plan(scan, view)?;
+        while let Some(requests) = plan.next_round() {
+            let ask = async |(id, request)| (id, self.ask_node(id, request, view).await);
+            for (id, answer) in join_all(requests.into_iter().map(ask)).await {
+                plan.add_answer(id, answer);
+            }
         }
         plan.finish(self.presentation(view))
     }
 
-    async fn ask_all(
+    async fn ask_node(
         &self,
-        requests: Vec<(NodeId, IndexRequest)>,
+        id: NodeId,
+        request: IndexRequest,
         view: &View,
-    ) -> Vec<(NodeId, Option<IndexSlice>)> {
-        let ask = |(id, request)| async move {
-            let slice = async {
-                let Some(link) = self.link(id) else {
-                    return self.local_index_slice(id, request).await;
-                };
-                match link.ask(Call::Index(request)).await {
-                    Ok(Reply::Index(slice)) => slice,
-                    _ => None,
-                }
+    ) -> Option<IndexAnswer> {
+        if let Some(answer) = self.ask_idle_node(id, &request, view) {
+            return Some(answer);
+        }
+        let answer = async {
+            let Some(link) = self.link(id) else {
+                return self
+                    .read_node(id, move |node| request.read(node, Wait::Allowed))
+                    .await;
             };
-            (id, within_deadline(id, view, slice).await)
+            match link.ask(Call::Index(request)).await {
+                Ok(Reply::Index(slice)) => slice.map(IndexAnswer::from),
+                _ => None,
+            }
         };
-        join_all(requests.into_iter().map(ask)).await
+        within_deadline(id, view, answer).await
     }
 
+    /// Asks a node of this process on the caller's thread, unless the node is busy or would have to wait.
+    fn ask_idle_node(
+        &self,
+        id: NodeId,
+        request: &IndexRequest,
+        view: &View,
+    ) -> Option<IndexAnswer> {
+        view.reports.get(&id).filter(|report| report.is_serving())?;
+        let node = self.state().nodes.get(&id)?.idle().clone();
+        node.read_index(request)
+    }
+
+    /// Answers the request of a listing in another process.
     pub(in crate::cluster) async fn local_index_slice(
         &self,
         id: NodeId,
         request: IndexRequest,
     ) -> Option<IndexSlice> {
-        self.read_node(id, move |node| request.read(node)).await
+        self.read_node(id, move |node| request.read_for_peer(node))
+            .await
     }
+}
+
+fn plan<'a>(scan: &'a Scan, view: &'a View) -> ApiResult<OrderedPlan<'a>> {
+    OrderedPlan::new(scan, view.layout.stage().version, view.layout.placement())
 }

@@ -70,7 +70,15 @@ impl Cluster {
         };
         let peer = |id, stage| look(idle(id)?, key, stage);
         let now = self.local_time(coordinator);
-        let begin = |node: &Node| node.read_directly(now, node.wall_time(now), request);
+        let begin = |node: &Node| {
+            let read = node.read_directly(now, node.wall_time(now), request)?;
+            // Like a `Database`, this compares all replicas for only some gets.
+            Some(if id.number.is_multiple_of(2) {
+                read
+            } else {
+                read.of_quorum()
+            })
+        };
         let Some(answer) = idle(coordinator).and_then(|node| begin(node)?.finish(peer)) else {
             return false;
         };

@@ -28,6 +28,11 @@ pub trait Interceptor: Debug {
     /// Alters an event before it is recorded.
     fn on_event(&self, _event: &mut Event) {}
 
+    /// Returns whether a listing asks one replica in place of each of the others.
+    fn lists_from_one_replica(&self) -> bool {
+        false
+    }
+
     /// Returns whether a node without a layout ignores those that it receives.
     fn ignores_first_layouts(&self) -> bool {
         false

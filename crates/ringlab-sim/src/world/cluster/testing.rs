@@ -38,6 +38,12 @@ impl Cluster {
         self.interceptor = Some(interceptor);
     }
 
+    /// Returns the interceptor, if one has been set.
+    #[must_use]
+    pub fn interceptor(&self) -> Option<&dyn Interceptor> {
+        self.interceptor.as_deref()
+    }
+
     /// Iterates over the messages, requests and syncs that have yet to reach their nodes.
     pub fn pending_inputs(&self) -> impl Iterator<Item = &Input> {
         self.schedule.events().filter_map(|(_, event)| match event {

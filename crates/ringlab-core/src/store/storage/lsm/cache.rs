@@ -10,13 +10,44 @@ use crate::store::model::pair::Key;
 use crate::store::storage::disk::Disk;
 
 use super::error::LsmError;
+use super::key_index::KeyFile;
 use super::sstable::{EntryOffsets, Table};
 
-/// Cached blocks, by table number and block index.
+/// Sets the number of a key file apart from that of its table.
+const KEY_FILE_BIT: u64 = 1 << 63;
+
+/// A file whose blocks can be cached.
+pub(super) trait CachedFile {
+    /// Returns a number that no other such file has.
+    fn cache_number(&self) -> u64;
+    fn block_count(&self) -> usize;
+}
+
+impl CachedFile for Table {
+    fn cache_number(&self) -> u64 {
+        self.number()
+    }
+
+    fn block_count(&self) -> usize {
+        self.blocks()
+    }
+}
+
+impl CachedFile for KeyFile {
+    fn cache_number(&self) -> u64 {
+        self.table() | KEY_FILE_BIT
+    }
+
+    fn block_count(&self) -> usize {
+        self.blocks()
+    }
+}
+
+/// Cached blocks of tables and key files, by file number and block index.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cache {
-    tables: SortedMap<u64, Vec<Option<CachedBlock>>>,
-    /// The eviction queue of `(table, block index)`, oldest first.
+    files: SortedMap<u64, Vec<Option<CachedBlock>>>,
+    /// The eviction queue of `(file, block index)`, oldest first.
     queue: VecDeque<(u64, usize)>,
     bytes: u64,
 }
@@ -32,6 +63,10 @@ pub(super) struct CachedBlock {
 }
 
 impl CachedBlock {
+    pub(super) fn bytes(&self) -> Arc<[u8]> {
+        self.bytes.clone()
+    }
+
     /// Returns the encoded record of `key`, if this block has it.
     pub(super) fn find(&self, key: &Key) -> Result<Option<&[u8]>, Malformed> {
         let offsets = self.offsets.get_or_init(|| EntryOffsets::of(&self.bytes));
@@ -51,9 +86,9 @@ impl Clone for CachedBlock {
 }
 
 impl Cache {
-    /// Returns a block of `table` if it is cached.
-    pub(super) fn get(&self, table: &Table, index: usize) -> Option<&CachedBlock> {
-        let cached = self.tables.get(&table.number())?[index].as_ref()?;
+    /// Returns a block of `file` if it is cached.
+    pub(super) fn get(&self, file: &impl CachedFile, index: usize) -> Option<&CachedBlock> {
+        let cached = self.files.get(&file.cache_number())?[index].as_ref()?;
         // A needless store would take the cache line away from the other readers.
         if !cached.is_referenced.load(Ordering::Relaxed) {
             cached.is_referenced.store(true, Ordering::Relaxed);
@@ -70,35 +105,34 @@ impl Cache {
         bytes_max: u64,
     ) -> Result<Arc<[u8]>, LsmError> {
         if let Some(cached) = self.get(table, index) {
-            return Ok(cached.bytes.clone());
+            return Ok(cached.bytes());
         }
         let block = table.read_block(disk, index)?;
         self.insert(table, index, block.clone(), bytes_max);
         Ok(block)
     }
 
-    /// Evicts all blocks of `table`.
+    /// Evicts all blocks of `table` and of its key file.
     pub(super) fn evict_table(&mut self, table: u64) {
-        let blocks = self.tables.remove(&table).unwrap_or_default();
-        let bytes = blocks
-            .iter()
-            .flatten()
-            .map(|cached| cached.bytes.len() as u64);
-        self.bytes -= bytes.sum::<u64>();
-        self.queue.retain(|slot| slot.0 != table);
+        let files = [table, table | KEY_FILE_BIT];
+        for file in files {
+            let blocks = self.files.remove(&file).into_iter().flatten().flatten();
+            self.bytes -= blocks.map(|cached| cached.bytes.len() as u64).sum::<u64>();
+        }
+        self.queue.retain(|(file, _)| !files.contains(file));
     }
 
     /// Evicts blocks until the cache holds at most `bytes_max` bytes.
     pub(super) fn shrink(&mut self, bytes_max: u64) {
         while self.bytes > bytes_max
-            && let Some((table, index)) = self.queue.pop_front()
+            && let Some((file, index)) = self.queue.pop_front()
         {
-            let slot = self.tables.get_mut(&table).map(|blocks| &mut blocks[index]);
+            let slot = self.files.get_mut(&file).map(|blocks| &mut blocks[index]);
             let Some(slot) = slot else { continue };
             match slot {
                 Some(cached) if cached.is_referenced.load(Ordering::Relaxed) => {
                     cached.is_referenced = false.into();
-                    self.queue.push_back((table, index));
+                    self.queue.push_back((file, index));
                 }
                 slot => {
                     let freed = slot.take().map_or(0, |cached| cached.bytes.len() as u64);
@@ -108,18 +142,24 @@ impl Cache {
         }
     }
 
-    /// Caches a block of `table`, and evicts others to stay within `bytes_max`.
-    pub(super) fn insert(&mut self, table: &Table, index: usize, block: Arc<[u8]>, bytes_max: u64) {
-        let blocks = self.tables.entry(table.number()).or_default();
+    /// Caches a block of `file`, and evicts others to stay within `bytes_max`.
+    pub(super) fn insert(
+        &mut self,
+        file: &impl CachedFile,
+        index: usize,
+        block: Arc<[u8]>,
+        bytes_max: u64,
+    ) {
+        let blocks = self.files.entry(file.cache_number()).or_default();
         if blocks.is_empty() {
-            blocks.resize_with(table.blocks(), || None);
+            blocks.resize_with(file.block_count(), || None);
         }
-        // Two direct gets may have read the block at the same time.
+        // Two direct reads may have read the block at the same time.
         if blocks[index].is_some() {
             return;
         }
         self.bytes += block.len() as u64;
-        self.queue.push_back((table.number(), index));
+        self.queue.push_back((file.cache_number(), index));
         blocks[index] = Some(CachedBlock {
             bytes: block,
             offsets: OnceLock::new(),

@@ -66,11 +66,7 @@ impl<D: Disk> Lsm<D> {
         }
         // The size only bounds the slices of scans, so it is not worth encoding the record.
         let bytes = record.bytes() + VERSION_BYTES * record.versions().len() as u64;
-        let is_deleted = record.values().next().is_none();
         let record = record.clone();
-        self.memtable.insert(key, Entry { record, bytes });
-        if is_deleted {
-            self.memtable.unlist(key);
-        }
+        self.memtable.insert_in_memory(key, Entry { record, bytes });
     }
 }

@@ -1,19 +1,19 @@
 //! The keys in byte order, for ordered listings. Records are stored in ring order.
 //!
-//! Each table has a *key file*, which says for each of its keys whether it has a value. A listing
+//! Each table has a *key file*, which has its keys with a [summary](crate::store::storage::Summary) of each
+//! record. A listing
 //! merges those files with the memtables, newest first. The job that writes a table also writes its
 //! key file, so a restart has nothing to rebuild.
 //!
 //! A key file is derived data, and no error in one is a storage error. It is bound to its table by a
-//! fingerprint. If it is missing or corrupt, startup writes it again, and a running engine rewrites
+//! fingerprint. If it is missing, corrupt or in an older format, startup writes it again, and a running engine rewrites
 //! the table. Where neither is possible, as on a full disk, that table's keys are sorted in memory.
 
-mod buffer;
 mod builder;
+mod cursor;
 mod file;
 mod gaps;
 mod listing;
-mod merge;
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -21,11 +21,11 @@ use std::sync::Arc;
 use smallvec::SmallVec;
 
 use crate::sorted::{SortedMap, SortedSet};
+use crate::store::storage::KeyBuffer;
 use crate::store::storage::disk::Disk;
 
 use super::Lsm;
 use super::space::margin;
-use buffer::KeyBuffer;
 use gaps::Gaps;
 
 pub(super) use builder::{BuildOptions, KeyFileBuilder};
@@ -33,9 +33,6 @@ pub(super) use file::KeyFile;
 
 /// A key or a bound. A short one is stored inline, so comparing it follows no pointer.
 pub(super) type InlineKey = SmallVec<[u8; 24]>;
-
-/// A key, and whether its record has a value.
-type KeyEntry = (InlineKey, bool);
 
 const KEYS_SUFFIX: &str = ".keys";
 /// The temporary file of a key file that is too large to sort at once.

@@ -1,12 +1,15 @@
 //! The memtable: a sorted buffer of recent writes that have not been flushed to a table.
 
-use std::collections::btree_map;
+use std::collections::BTreeMap;
 use std::ops::{Bound, RangeBounds};
+use std::sync::{Arc, OnceLock};
 
+use crate::sorted::collect_tree;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
 use super::super::key_range::{KeyRange, has_value};
+use super::super::{Summary, Wait};
 use super::dead_bytes::Amount;
 use super::key_index::InlineKey;
 use super::ordered_keys::{OrderedKeys, live_keys};
@@ -24,6 +27,9 @@ pub(super) struct Memtable {
     stored_bytes: u64,
     /// The total of the entries that mark a key as deleted.
     markers: Amount,
+    /// The index of an engine with a disk, which its first ordered listing builds.
+    summaries: OnceLock<Arc<BTreeMap<InlineKey, Summary>>>,
+    /// The index of an engine in memory. It has no summaries, so that an overwrite leaves it as it is.
     ordered: OrderedKeys,
 }
 
@@ -37,6 +43,24 @@ pub(super) struct Entry {
 impl Memtable {
     /// Inserts or replaces the entry for `key`. Returns the entry that it replaces.
     pub(super) fn insert(&mut self, key: &Key, entry: Entry) -> Option<Entry> {
+        if let Some(summaries) = self.summaries.get_mut() {
+            Arc::make_mut(summaries).insert(key.bytes().into(), Summary::of(&entry.record));
+        }
+        self.replace(key, entry)
+    }
+
+    /// Like [`Self::insert`], for an engine in memory.
+    pub(super) fn insert_in_memory(&mut self, key: &Key, entry: Entry) {
+        let is_live = has_value(&entry.record);
+        let was_live = self.replace(key, entry).map(|it| has_value(&it.record));
+        self.ordered.insert(key.bytes(), was_live, is_live);
+        if !is_live {
+            // No table has an older value to hide, so listings need not pass the key.
+            self.ordered.remove(key.bytes(), false);
+        }
+    }
+
+    fn replace(&mut self, key: &Key, entry: Entry) -> Option<Entry> {
         let key_bytes = key.bytes().len() as u64;
         let added = key_bytes + entry.bytes;
         self.bytes += added + ENTRY_OVERHEAD_BYTES;
@@ -44,11 +68,7 @@ impl Memtable {
         if entry.record.is_empty() {
             self.markers += Amount::one(key_bytes);
         }
-        let is_live = has_value(&entry.record);
-        let existing = self.entries.insert(key, entry);
-        let was_live = existing.as_ref().map(|entry| has_value(&entry.record));
-        self.ordered.insert(key.bytes(), was_live, is_live);
-        let existing = existing?;
+        let existing = self.entries.insert(key, entry)?;
         self.count_freed(key, &existing);
         if existing.record.is_empty() {
             self.markers -= Amount::one(key_bytes);
@@ -56,7 +76,7 @@ impl Memtable {
         Some(existing)
     }
 
-    /// Removes the entry for `key`, without leaving a deletion marker. No table may have the key.
+    /// Removes the entry for `key`, without leaving a deletion marker. The engine must be in memory.
     pub(super) fn remove(&mut self, key: &Key) {
         if let Some(entry) = self.entries.remove(key) {
             self.ordered.remove(key.bytes(), has_value(&entry.record));
@@ -72,7 +92,7 @@ impl Memtable {
 
     /// Drops the first entries until about `bytes` of memory are freed.
     pub(super) fn shrink_by(&mut self, bytes: u64) {
-        self.ordered = OrderedKeys::default();
+        self.summaries = OnceLock::new();
         let target = self.bytes.saturating_sub(bytes);
         while self.bytes > target
             && let Some((key, entry)) = self.entries.pop_first()
@@ -97,40 +117,34 @@ impl Memtable {
         self.entries.get(key)
     }
 
-    /// Returns the keys in `range` in ascending byte order, and whether each has a value.
-    /// The first range overrides the second.
-    pub(super) fn keys_in(&self, range: &KeyRange) -> [btree_map::Range<'_, InlineKey, bool>; 2] {
-        self.index_in(range, true)
+    /// Returns the keys in `range` in ascending byte order, each with the summary of its record. Returns `None`
+    /// if they have yet to be sorted, and the caller cannot wait for that.
+    pub(super) fn summaries<'a>(
+        &'a self,
+        range: &KeyRange,
+        wait: Wait,
+    ) -> Option<impl DoubleEndedIterator<Item = (&'a [u8], Summary)> + use<'a>> {
+        let summarize =
+            |(key, entry): (&Key, &Entry)| (key.bytes().into(), Summary::of(&entry.record));
+        let sort = || Arc::new(collect_tree(self.entries.iter().map(summarize)));
+        let summaries = match wait {
+            Wait::Allowed => self.summaries.get_or_init(sort),
+            Wait::Never => self.summaries.get()?,
+        };
+        let entries = summaries.range::<[u8], _>(range.bounds());
+        Some(entries.map(|(key, summary)| (&key[..], *summary)))
     }
 
-    /// Returns the keys in `range` that have a value, in its direction. No table may have any key.
+    /// Returns the keys in `range` that have a value, in its direction. The engine must be in memory.
     pub(super) fn live_keys<'a>(
         &'a self,
         range: &KeyRange,
     ) -> impl Iterator<Item = &'a [u8]> + use<'a> {
-        live_keys(self.index_in(range, false), range.reverse)
-    }
-
-    /// Takes a deleted key out of the index, so that listings need not pass it. No table may have the key.
-    pub(super) fn unlist(&mut self, key: &Key) {
-        self.ordered.remove(key.bytes(), false);
-    }
-
-    /// If the index has to be built, it gets the keys without a value only if `needs_deleted`.
-    fn index_in(
-        &self,
-        range: &KeyRange,
-        needs_deleted: bool,
-    ) -> [btree_map::Range<'_, InlineKey, bool>; 2] {
-        let entries = self.entries.iter();
-        let keys = entries.map(|(key, entry)| (key.bytes().into(), has_value(&entry.record)));
-        let keys = keys.filter(|&(_, has_value)| has_value || needs_deleted);
-        let start = &range.start[..];
-        // `BTreeMap::range` panics if the end is below the start.
-        let end = range.end.as_deref().map(|end| end.max(start));
-        let end = end.map_or(Bound::Unbounded, Bound::Excluded);
+        let live = self.entries.iter().filter(|(_, it)| has_value(&it.record));
+        let keys = live.map(|(key, _)| (key.bytes().into(), true));
         let layers = self.ordered.layers(keys);
-        layers.map(|layer| layer.range::<[u8], _>((Bound::Included(start), end)))
+        let layers = layers.map(|layer| layer.range::<[u8], _>(range.bounds()));
+        live_keys(layers, range.reverse)
     }
 
     pub(super) const fn markers(&self) -> Amount {

@@ -1,4 +1,4 @@
-//! A memtable's keys in byte order, and whether each has a value.
+//! The keys of an engine in memory, in byte order, and whether each has a value.
 //!
 //! The first ordered listing builds this index. Clones share it, whichever of them builds it, and each
 //! keeps its own first changes apart.

@@ -6,15 +6,14 @@
 use std::sync::Arc;
 
 use crate::ring::hash::Token;
-use crate::store::storage::KeyRange;
 use crate::store::storage::disk::Disk;
 use crate::store::storage::lsm::settings::LsmSettings;
 use crate::store::storage::lsm::sstable::Table;
 use crate::store::storage::lsm::sstable::cursor::Cursor;
+use crate::store::storage::{KeyBuffer, KeyMerge, KeyRange, Summary, Wait};
 
-use super::buffer::{KeyBuffer, encodes_value};
-use super::file::{KeyCursor, KeyFile, KeyWriter, Unusable};
-use super::merge::KeyMerge;
+use super::cursor::KeyCursor;
+use super::file::{KeyFile, KeyWriter, Unusable};
 use super::{key_file_name, runs_file_name};
 
 /// A run takes at most the memory of a memtable divided by this, which is enough for most flushes.
@@ -22,6 +21,9 @@ const RUNS_PER_MEMTABLE: u64 = 4;
 /// Maximum memory for one sorted run of keys. A run is sorted without yielding, so this also limits
 /// the duration of a step.
 const RUN_BYTES_MAX: u64 = 4 << 20;
+/// A block of keys is as large as a block of records divided by this. A listing reads one from every table,
+/// however few keys it needs.
+const BLOCK_DIVISOR: usize = 4;
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct BuildOptions {
@@ -38,7 +40,7 @@ impl BuildOptions {
         // The casts are safe: neither exceeds a few megabytes.
         Self {
             run_bytes: (settings.memtable_bytes / RUNS_PER_MEMTABLE).min(RUN_BYTES_MAX) as usize,
-            block_bytes: settings.block_bytes as usize,
+            block_bytes: settings.block_bytes as usize / BLOCK_DIVISOR,
             is_oldest,
             reserved_bytes,
         }
@@ -53,8 +55,8 @@ pub(crate) struct KeyFileBuilder {
     unread: Option<Cursor>,
     buffer: KeyBuffer,
     run_writer: Option<KeyWriter>,
-    runs: Vec<KeyCursor>,
-    merging: Option<(KeyMerge, KeyWriter)>,
+    runs: Vec<Arc<KeyFile>>,
+    merging: Option<(KeyMerge<KeyCursor>, KeyWriter)>,
     file: Option<Arc<KeyFile>>,
 }
 
@@ -118,10 +120,10 @@ impl KeyFileBuilder {
                 return self.finish_reading(disk);
             };
             *budget = budget.saturating_sub((key.len() + entry.len()) as u64);
-            let has_value = encodes_value(entry);
+            let summary = Summary::of_encoded(entry);
             // A key without a value is listed so that it hides the same key in older tables.
-            if has_value || !self.options.is_oldest {
-                self.buffer.push(key, has_value);
+            if summary.has_value() || !self.options.is_oldest {
+                self.buffer.push(key, summary);
             }
             if self.buffer.memory_bytes() >= self.options.run_bytes {
                 self.write_run(disk)?;
@@ -139,7 +141,10 @@ impl KeyFileBuilder {
             return Ok(());
         }
         self.write_run(disk)?;
-        let merge = KeyMerge::new(self.runs.len(), false, |run| self.runs[run].next(disk))?;
+        let all = KeyRange::default();
+        let start = |run| KeyCursor::new(run, &all, read_from(disk));
+        let cursors = self.runs.drain(..).map(start).collect::<Result<_, _>>()?;
+        let merge = KeyMerge::new(cursors, &all);
         self.merging = Some((merge, writer));
         Ok(())
     }
@@ -150,8 +155,7 @@ impl KeyFileBuilder {
             None => self.create(disk, runs_file_name)?,
         };
         self.write_buffer(disk, &mut writer)?;
-        let run = writer.end_run(disk)?;
-        self.runs.push(KeyCursor::new(run, KeyRange::default()));
+        self.runs.push(writer.end_run(disk)?);
         self.run_writer = Some(writer);
         Ok(())
     }
@@ -160,21 +164,22 @@ impl KeyFileBuilder {
         let mut buffer = std::mem::take(&mut self.buffer);
         buffer.sort();
         let mut entries = buffer.iter();
-        entries.try_for_each(|(key, has_value)| to.add(disk, key, has_value))
+        entries.try_for_each(|(key, summary)| to.add(disk, key, summary))
     }
 
     fn merge_runs(&mut self, disk: &mut impl Disk, budget: &mut u64) -> Result<(), Unusable> {
         while *budget > 0
             && let Some((merge, writer)) = &mut self.merging
         {
-            let Some((key, has_value)) = merge.next(|run| self.runs[run].next(disk))? else {
+            let Some((key, summary)) = merge.first().and_then(|(_, run)| run.current()) else {
                 self.file = Some(writer.finish(disk)?);
                 self.merging = None;
                 return Ok(disk.delete(&runs_file_name(self.table.number()))?);
             };
-            writer.add(disk, &key, has_value)?;
+            writer.add(disk, key, summary)?;
             // Each key is read and written.
             *budget = budget.saturating_sub(2 * key.len() as u64);
+            merge.advance(|run| run.advance(&KeyRange::default(), read_from(disk)))?;
         }
         Ok(())
     }
@@ -183,9 +188,14 @@ impl KeyFileBuilder {
         KeyWriter::create(
             disk,
             name(self.table.number()),
-            self.table.fingerprint(),
+            &self.table,
             self.options.block_bytes,
             self.options.reserved_bytes,
         )
     }
+}
+
+/// Returns a function that reads the blocks of a run. They are read once, so they are not cached.
+fn read_from(disk: &impl Disk) -> impl Fn(&KeyFile, usize) -> Result<Arc<[u8]>, Unusable> {
+    |run, index| run.read_block(disk, index, Wait::Allowed)
 }

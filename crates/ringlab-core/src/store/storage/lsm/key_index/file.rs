@@ -1,8 +1,9 @@
 //! The format of a key file: blocks of sorted keys, a block index, and a footer that locates the
 //! index. Each part ends with a checksum that also covers the table's fingerprint.
 //!
-//! Blocks use prefix compression, as LevelDB's do. An entry is a varint with twice the length of the
-//! prefix that its key shares with the previous one, plus 1 if it has a value, and the rest of the key.
+//! Blocks use prefix compression, as LevelDB's do. An entry is a varint, the rest of the key, and its
+//! [`Summary`]. The varint is four times the length of the prefix that the key shares with the previous
+//! one, plus the number of words in the summary.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -12,12 +13,14 @@ use crate::store::storage::disk::checksum::{Address, CHECKSUM_BYTES, seal, unsea
 use crate::store::storage::disk::{Disk, DiskError};
 use crate::store::storage::key_range::common_prefix;
 use crate::store::storage::lsm::sstable::Table;
-use crate::store::storage::{KeyRange, boundary};
+use crate::store::storage::{KeyRange, Summary, Wait, boundary};
 
-use super::{InlineKey, KeyEntry, key_file_name};
+use super::{InlineKey, key_file_name};
 
-/// Identifies version 1 of the format.
-const MAGIC: u64 = u64::from_le_bytes(*b"ringkey1");
+/// Identifies version 2 of the format. Version 1 had no summaries.
+const MAGIC: u64 = u64::from_le_bytes(*b"ringkey2");
+/// The factor of the shared prefix's length in the varint that starts an entry.
+const HEADER_FACTOR: usize = 4;
 /// Length of the footer: the offset of the index, the magic number and a checksum.
 const FOOTER_BYTES: u64 = 2 * 8 + CHECKSUM_BYTES as u64;
 /// Buffer size at which finished blocks are appended to the file.
@@ -43,6 +46,7 @@ impl From<Malformed> for Unusable {
 #[derive(Debug)]
 pub(crate) struct KeyFile {
     name: String,
+    table: u64,
     fingerprint: u64,
     blocks: Vec<Block>,
 }
@@ -60,18 +64,19 @@ impl KeyFile {
     pub(super) fn open(disk: &impl Disk, table: &Table) -> Result<Self, Unusable> {
         let mut file = Self {
             name: key_file_name(table.number()),
+            table: table.number(),
             fingerprint: table.fingerprint(),
             blocks: Vec::new(),
         };
         let length = disk.length(&file.name)?;
         let footer_at = length.checked_sub(FOOTER_BYTES).ok_or(Unusable)?;
-        let footer = file.read_part(disk, footer_at..length)?;
+        let footer = file.read_part(disk, footer_at..length, Wait::Allowed)?;
         let mut footer = Reader::new(&footer);
         let index_at = footer.fixed_u64()?;
         if footer.fixed_u64()? != MAGIC || index_at > footer_at {
             return Err(Unusable);
         }
-        let index = file.read_part(disk, index_at..footer_at)?;
+        let index = file.read_part(disk, index_at..footer_at, Wait::Allowed)?;
         let mut index = Reader::new(&index);
         let mut start = 0u64;
         while !index.rest().is_empty() {
@@ -89,73 +94,75 @@ impl KeyFile {
         self.blocks.last().map_or(0, |block| block.bytes.end)
     }
 
-    fn read_part(&self, disk: &impl Disk, range: Range<u64>) -> Result<Vec<u8>, Unusable> {
+    /// Returns the number of the table whose keys these are.
+    pub(crate) const fn table(&self) -> u64 {
+        self.table
+    }
+
+    pub(crate) const fn blocks(&self) -> usize {
+        self.blocks.len()
+    }
+
+    /// Returns the blocks that may have keys in `range`.
+    pub(super) fn blocks_in(&self, range: &KeyRange) -> Range<usize> {
+        let blocks = &self.blocks;
+        // The range can start inside the last block whose bound is not above its start.
+        let first = blocks.partition_point(|block| *block.bound <= *range.start);
+        let below = |end: &[u8]| match blocks.get(first) {
+            // A short range usually ends in that block too.
+            Some(next) if *next.bound < *end => blocks.partition_point(|it| *it.bound < *end),
+            _ => first,
+        };
+        first.saturating_sub(1)..range.end.as_deref().map_or(blocks.len(), below)
+    }
+
+    pub(super) fn read_block(
+        &self,
+        disk: &impl Disk,
+        index: usize,
+        wait: Wait,
+    ) -> Result<Arc<[u8]>, Unusable> {
+        self.read_part(disk, self.blocks[index].bytes.clone(), wait)
+    }
+
+    fn read_part(
+        &self,
+        disk: &impl Disk,
+        range: Range<u64>,
+        wait: Wait,
+    ) -> Result<Arc<[u8]>, Unusable> {
         let mut bytes = vec![0; usize::try_from(range.end - range.start).or(Err(Unusable))?];
-        disk.read(&self.name, range.start, &mut bytes)?;
+        match wait {
+            Wait::Allowed => disk.read(&self.name, range.start, &mut bytes)?,
+            Wait::Never if disk.try_read(&self.name, range.start, &mut bytes) => {}
+            Wait::Never => return Err(Unusable),
+        }
         let address = Address {
             file: self.fingerprint,
             offset: range.start,
         };
-        let length = unseal(address, &bytes).ok_or(Unusable)?.len();
-        bytes.truncate(length);
-        Ok(bytes)
+        unseal(address, &bytes).map(Arc::from).ok_or(Unusable)
     }
 }
 
-/// Reads the keys of a file that lie in a range, in that range's direction.
-#[derive(Clone, Debug)]
-pub(super) struct KeyCursor {
-    file: Arc<KeyFile>,
-    range: KeyRange,
-    /// The blocks that have not been read.
-    blocks: Range<usize>,
-    /// What is left of the current block, last entry first.
-    entries: Vec<KeyEntry>,
+/// An entry of a block.
+pub(super) struct Entry<'a> {
+    /// The length of the prefix that the key shares with the previous one.
+    pub(super) shared: usize,
+    pub(super) suffix: &'a [u8],
+    /// The encoded [`Summary`].
+    pub(super) summary: &'a [u8],
 }
 
-impl KeyCursor {
-    pub(super) fn new(file: Arc<KeyFile>, range: KeyRange) -> Self {
-        let blocks = &file.blocks;
-        // The range can start inside the last block whose bound is not above its start.
-        let first = blocks.partition_point(|block| *block.bound <= *range.start);
-        let below = |end: &[u8]| blocks.partition_point(|block| *block.bound < *end);
-        Self {
-            blocks: first.saturating_sub(1)..range.end.as_deref().map_or(blocks.len(), below),
-            entries: Vec::new(),
-            file,
-            range,
-        }
-    }
-
-    pub(super) fn next(&mut self, disk: &impl Disk) -> Result<Option<KeyEntry>, Unusable> {
-        while self.entries.is_empty() {
-            let index = match self.range.reverse {
-                true => self.blocks.next_back(),
-                false => self.blocks.next(),
-            };
-            let Some(index) = index else { break };
-            let bytes = self.file.blocks[index].bytes.clone();
-            self.decode(&self.file.read_part(disk, bytes)?)?;
-        }
-        Ok(self.entries.pop())
-    }
-
-    fn decode(&mut self, block: &[u8]) -> Result<(), Malformed> {
-        let mut reader = Reader::new(block);
-        let mut key = Vec::new();
-        while !reader.rest().is_empty() {
-            let header = reader.varint()?;
-            key.truncate(usize::try_from(header >> 1).or(Err(Malformed))?);
-            key.extend_from_slice(reader.bytes()?);
-            if self.range.contains(&key) {
-                let key = InlineKey::from_slice(&key);
-                self.entries.push((key, header & 1 == 1));
-            }
-        }
-        if !self.range.reverse {
-            self.entries.reverse();
-        }
-        Ok(())
+impl<'a> Entry<'a> {
+    #[inline]
+    pub(super) fn read(reader: &mut Reader<'a>) -> Result<Self, Malformed> {
+        let header = reader.length()?;
+        Ok(Self {
+            shared: header / HEADER_FACTOR,
+            suffix: reader.bytes()?,
+            summary: reader.take(header % HEADER_FACTOR * size_of::<u64>())?,
+        })
     }
 }
 
@@ -163,6 +170,7 @@ impl KeyCursor {
 #[derive(Clone, Debug)]
 pub(super) struct KeyWriter {
     name: String,
+    table: u64,
     fingerprint: u64,
     block_bytes: usize,
     /// The space that must stay free on the disk.
@@ -182,14 +190,15 @@ impl KeyWriter {
     pub(super) fn create(
         disk: &mut impl Disk,
         name: String,
-        fingerprint: u64,
+        table: &Table,
         block_bytes: usize,
         reserved_bytes: u64,
     ) -> Result<Self, Unusable> {
         disk.create(&name)?;
         Ok(Self {
             name,
-            fingerprint,
+            table: table.number(),
+            fingerprint: table.fingerprint(),
             block_bytes,
             reserved_bytes,
             blocks: Vec::new(),
@@ -209,7 +218,7 @@ impl KeyWriter {
         &mut self,
         disk: &mut impl Disk,
         key: &[u8],
-        has_value: bool,
+        summary: Summary,
     ) -> Result<(), Unusable> {
         // A block's first key is stored in full, because reading can start at any block.
         let shared = match self.current {
@@ -218,8 +227,12 @@ impl KeyWriter {
         };
         let bound = || (boundary(&self.previous, key).into(), self.out.len());
         let (_, start) = *self.current.get_or_insert_with(bound);
-        write_varint(&mut self.out, (shared as u64) << 1 | u64::from(has_value));
+        write_varint(
+            &mut self.out,
+            (shared * HEADER_FACTOR + summary.words()) as u64,
+        );
         write_bytes(&mut self.out, &key[shared..]);
+        summary.encode(&mut self.out);
         key.clone_into(&mut self.previous);
         if self.out.len() - start >= self.block_bytes {
             self.end_block();
@@ -237,6 +250,7 @@ impl KeyWriter {
         self.previous.clear();
         Ok(Arc::new(KeyFile {
             name: self.name.clone(),
+            table: self.table,
             fingerprint: self.fingerprint,
             blocks: std::mem::take(&mut self.blocks),
         }))

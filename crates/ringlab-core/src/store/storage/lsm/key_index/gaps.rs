@@ -3,8 +3,12 @@
 
 use std::ops::Range;
 
+use crate::store::storage::KeyRange;
+
 /// The most ranges that are remembered.
 const GAPS_MAX: usize = 64;
+/// The fewest deleted keys in a row that are remembered as a gap.
+const GAP_KEYS_MIN: u64 = 64;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Gaps {
@@ -63,7 +67,68 @@ impl Gaps {
     }
 }
 
+/// The deleted keys that a listing has passed since the last key with a value.
+pub(super) struct DeletedRun {
+    /// Where the listing began, until it meets a key with a value.
+    edge: Option<Vec<u8>>,
+    /// The first and the last of the keys.
+    first: Vec<u8>,
+    last: Vec<u8>,
+    keys: u64,
+    reverse: bool,
+}
+
+impl DeletedRun {
+    pub(super) fn at_first_edge(range: &KeyRange) -> Self {
+        Self {
+            edge: range.first_edge(),
+            first: Vec::new(),
+            last: Vec::new(),
+            keys: 0,
+            reverse: range.reverse,
+        }
+    }
+
+    pub(super) fn add(&mut self, key: &[u8]) {
+        if self.keys == 0 {
+            key.clone_into(&mut self.first);
+        }
+        key.clone_into(&mut self.last);
+        self.keys += 1;
+    }
+
+    /// Like [`Self::end_at`], for a run that is followed by `key`, which has a value.
+    #[inline]
+    pub(super) fn end_before(&mut self, key: &[u8]) -> Option<Range<Vec<u8>>> {
+        let reverse = self.reverse;
+        self.end_at(|| {
+            Some(if reverse {
+                successor(key)
+            } else {
+                key.to_vec()
+            })
+        })
+    }
+
+    /// Ends the run at `boundary`, or else at its last key. Returns its range if that is long enough to remember.
+    #[inline]
+    pub(super) fn end_at(
+        &mut self,
+        boundary: impl FnOnce() -> Option<Vec<u8>>,
+    ) -> Option<Range<Vec<u8>>> {
+        let edge = self.edge.take();
+        if std::mem::take(&mut self.keys) < GAP_KEYS_MIN {
+            return None;
+        }
+        let (start, lowest, end, highest) = match self.reverse {
+            true => (boundary(), &self.last, edge, &self.first),
+            false => (edge, &self.first, boundary(), &self.last),
+        };
+        Some(start.unwrap_or_else(|| lowest.clone())..end.unwrap_or_else(|| successor(highest)))
+    }
+}
+
 /// Returns the lowest bytes that are above `key`.
-pub(super) fn successor(key: &[u8]) -> Vec<u8> {
+fn successor(key: &[u8]) -> Vec<u8> {
     [key, &[0]].concat()
 }

@@ -1,251 +1,241 @@
-//! Reads a range of records in byte order, by merging the keys of the memtables and tables.
+//! Reads a range of keys in byte order, by merging the keys of the memtables and tables.
 
 use std::ops::Range;
 use std::sync::Arc;
 
-use crate::ring::hash::Token;
+use crate::ring::hash::{Token, token};
 use crate::store::model::pair::Key;
 use crate::store::storage::disk::Disk;
 use crate::store::storage::engine::ENTRY_COST_BYTES;
-use crate::store::storage::key_range::has_value;
 use crate::store::storage::lsm::pacing::SMALL_JOB_BYTES;
 use crate::store::storage::lsm::sstable::Table;
 use crate::store::storage::lsm::sstable::cursor::Cursor;
 use crate::store::storage::lsm::{Lsm, LsmError};
-use crate::store::storage::{KeyRange, OrderedRecords, RangeSet, StorageEngine, boundary};
+use crate::store::storage::{
+    KeyBuffer, KeyMerge, KeyPage, KeyRange, KeySource, Lookahead, RangeSet, Summary, Wait, boundary,
+};
 
-use super::KeyEntry;
-use super::buffer::{KeyBuffer, encodes_value};
-use super::file::KeyCursor;
-use super::gaps::successor;
-use super::merge::KeyMerge;
+use super::KeyIndex;
+use super::cursor::KeyCursor;
+use super::file::{KeyFile, Unusable};
+use super::gaps::DeletedRun;
 
-/// Passing a deleted key costs its length divided by this, since its record is not read.
+/// Passing a deleted key costs its length divided by this.
 const DELETED_KEY_DISCOUNT: usize = 4;
-/// The fewest deleted keys in a row that are remembered as a gap.
-const GAP_KEYS_MIN: u64 = 64;
+/// How many keys a page has room for at first, if its limit is as high.
+const KEYS_EXPECTED: usize = 128;
 
 /// Why a listing has no result.
 enum Failure {
     /// The key file of this table failed to read.
     KeyFile(u64),
-    /// The keys of some table are not available now.
-    Unavailable,
-    Record(LsmError),
+    /// This table has no key file, and its keys have not been sorted in memory.
+    Unsorted(Arc<Table>),
+    /// A memtable's keys have yet to be sorted, which the caller cannot wait for.
+    WouldWait,
 }
+
+type Entries<'a> = Box<dyn Iterator<Item = (&'a [u8], Summary)> + 'a>;
 
 /// The keys of a memtable or table that lie in the listing's range, in its direction.
-type Source<'a> = Box<dyn Iterator<Item = Result<KeyEntry, Failure>> + 'a>;
-
-/// The merged keys of all sources.
-struct Keys<'a> {
-    sources: Vec<Source<'a>>,
-    merge: KeyMerge,
+enum Source<'a> {
+    Memory(Lookahead<'a, Summary, Entries<'a>>),
+    File(KeyCursor),
 }
 
-/// The deleted keys that a listing has passed since the last key with a value.
-struct DeletedRun {
-    /// Where the run begins, or `None` at the start of a reverse listing without an end.
-    from: Option<Vec<u8>>,
-    /// The last of the keys.
-    last: Vec<u8>,
-    keys: u64,
-}
-
-impl Keys<'_> {
-    fn next(&mut self) -> Result<Option<KeyEntry>, Failure> {
-        self.merge
-            .next(|source| self.sources[source].next().transpose())
+impl<'a> Source<'a> {
+    fn memory(
+        ascending: impl DoubleEndedIterator<Item = (&'a [u8], Summary)> + 'a,
+        range: &KeyRange,
+    ) -> Self {
+        Self::Memory(Lookahead::new(match range.reverse {
+            true => Box::new(ascending.rev()),
+            false => Box::new(ascending),
+        }))
     }
-}
 
-impl DeletedRun {
-    const fn new(from: Option<Vec<u8>>) -> Self {
-        Self {
-            from,
-            last: Vec::new(),
-            keys: 0,
+    #[inline]
+    fn current(&self) -> Option<(&[u8], Summary)> {
+        match self {
+            Self::Memory(keys) => keys.current,
+            Self::File(cursor) => cursor.current(),
         }
     }
+}
 
-    fn add(&mut self, key: &[u8]) {
-        self.from.get_or_insert_with(|| successor(key));
-        key.clone_into(&mut self.last);
-        self.keys += 1;
-    }
-
-    /// Returns the range of the run up to `edge`, or else up to its last key, if it is long enough to
-    /// remember.
-    fn into_gap(self, edge: Option<Vec<u8>>, reverse: bool) -> Option<Range<Vec<u8>>> {
-        if self.keys < GAP_KEYS_MIN {
-            return None;
-        }
-        let from = self.from?;
-        Some(match reverse {
-            true => edge.unwrap_or(self.last)..from,
-            false => from..edge.unwrap_or_else(|| successor(&self.last)),
-        })
+impl KeySource for Source<'_> {
+    #[inline]
+    fn key(&self) -> Option<&[u8]> {
+        self.current().map(|(key, _)| key)
     }
 }
 
 impl<D: Disk> Lsm<D> {
-    /// Reads the first `limit` records that have a value in `range` and `tokens`, or about `budget`
-    /// bytes of them. It examines at least one key. O((tables + keys examined) x log keys).
+    /// Returns the first `limit` keys that have a value in `range` and `tokens`, or about `budget` bytes
+    /// of them. It examines at least one key, and reads no record. O((tables + keys examined) x log keys).
     ///
-    /// Returns `None` while the keys of a table are unavailable, as when its key file is being
-    /// written again.
-    pub(crate) fn scan_ordered(
+    /// Returns `None` instead of a wait that is not allowed, and while the keys of a table are
+    /// unavailable, as when its key file is being written again.
+    pub(crate) fn first_keys(
         &self,
         range: &KeyRange,
         tokens: &RangeSet,
         limit: usize,
         budget: u64,
-    ) -> Result<Option<OrderedRecords>, LsmError> {
+        wait: Wait,
+    ) -> Option<KeyPage> {
+        // The listing starts over after each repair. A table needs at most two, so the loop ends.
         loop {
-            match self.try_scan_ordered(range.clone(), tokens, limit, budget) {
-                Ok(found) => return Ok(Some(found)),
-                Err(Failure::KeyFile(table)) => {
-                    // The listing starts over without this file. Each retry removes one, so the
-                    // loop ends.
+            match self.try_first_keys(range.clone(), tokens, limit, budget, wait) {
+                Ok(page) => return Some(page),
+                Err(Failure::KeyFile(table)) if wait == Wait::Allowed => {
                     let mut index = self.keys.write();
                     index.files.remove(&table);
                     index.lost.insert(table);
                 }
-                Err(Failure::Unavailable) => return Ok(None),
-                Err(Failure::Record(error)) => return Err(error),
+                Err(Failure::Unsorted(table)) if wait == Wait::Allowed => {
+                    self.sort_in_memory(&table)?;
+                }
+                Err(_) => return None,
             }
         }
     }
 
-    fn try_scan_ordered(
+    fn try_first_keys(
         &self,
         mut range: KeyRange,
         tokens: &RangeSet,
         limit: usize,
         mut budget: u64,
-    ) -> Result<OrderedRecords, Failure> {
-        let reverse = range.reverse;
-        let remember = |run: DeletedRun, edge| {
-            if let Some(gap) = run.into_gap(edge, reverse) {
-                self.keys.write().gaps.insert(gap);
-            }
-        };
-        let mut run = DeletedRun::new(range.first_edge());
-        self.skip_gap_at_start(&mut range);
-        let mut keys = self.keys_in(&range)?;
-        let mut found = OrderedRecords::default();
-        while let Some((key, has_value)) = keys.next()? {
-            let cost = if has_value {
-                // This key ends the run of deleted keys at `before`, and the next run starts at
-                // `after`.
-                let (before, after) = match reverse {
-                    true => (successor(&key), key.to_vec()),
-                    false => (key.to_vec(), successor(&key)),
-                };
-                let passed = std::mem::replace(&mut run, DeletedRun::new(Some(after)));
-                remember(passed, Some(before));
-                self.add_record(&key, tokens, &mut found)?
-            } else {
-                run.add(&key);
-                (key.len() / DELETED_KEY_DISCOUNT + 1) as u64
-            };
-            budget = budget.saturating_sub(cost);
-            if budget == 0 || found.records.len() >= limit {
-                found.boundary = keys.merge.peek().map(|next| boundary(&key, next));
-                break;
-            }
-            // An earlier listing may have found that all keys around this one are deleted.
-            let gap = self.keys.read().gaps.around(&key).cloned();
-            if let Some(gap) = gap {
-                range.skip_to(if reverse { gap.start } else { gap.end });
-                keys = self.keys_in(&range)?;
-            }
-        }
-        remember(run, found.boundary.clone());
-        Ok(found)
-    }
-
-    /// Raises the start of a range past the gap that it is in, which saves seeking twice.
-    fn skip_gap_at_start(&self, range: &mut KeyRange) {
+        wait: Wait,
+    ) -> Result<KeyPage, Failure> {
         let index = self.keys.read();
+        let has_all_tokens = tokens.is_everything();
+        let mut run = DeletedRun::at_first_edge(&range);
+        let mut gaps: Vec<Range<Vec<u8>>> = Vec::new();
+        // This saves seeking twice.
         if let Some(gap) = index.gaps.around(&range.start) {
             range.raise_start(gap.end.clone());
         }
-    }
-
-    /// Adds the record of `key` if it is in `tokens`, and returns the cost.
-    fn add_record(
-        &self,
-        key: &[u8],
-        tokens: &RangeSet,
-        found: &mut OrderedRecords,
-    ) -> Result<u64, Failure> {
-        let mut cost = ENTRY_COST_BYTES + key.len() as u64;
-        if let Some(key) = Key::new(key)
-            .ok()
-            .filter(|key| tokens.contains(key.token()))
-            && let Some(record) = self.get(&key).map_err(Failure::Record)?
-            && has_value(&record)
-        {
-            cost += record.bytes();
-            let record = record.into_owned();
-            found.records.push((key, record));
-        }
-        Ok(cost)
-    }
-
-    fn keys_in(&self, range: &KeyRange) -> Result<Keys<'_>, Failure> {
-        let mut sources: Vec<Source<'_>> = Vec::new();
-        for memtable in [&self.memtable].into_iter().chain(self.frozen.as_deref()) {
-            for entries in memtable.keys_in(range) {
-                let entries = entries.map(|(key, has_value)| (key.clone(), *has_value));
-                sources.push(directed(entries, range.reverse));
-            }
-        }
-        if !self.is_in_memory() {
-            for table in self.tables.iter().rev() {
-                sources.push(self.table_keys(table, range)?);
-            }
-        }
-        let count = sources.len();
-        let read = |source: usize| sources[source].next().transpose();
-        let merge = KeyMerge::new(count, range.reverse, read)?;
-        Ok(Keys { sources, merge })
-    }
-
-    fn table_keys(&self, table: &Arc<Table>, range: &KeyRange) -> Result<Source<'_>, Failure> {
-        let mut index = self.keys.write();
-        let number = table.number();
-        if let Some(file) = index.files.get(&number) {
-            let mut cursor = KeyCursor::new(file.clone(), range.clone());
-            return Ok(Box::new(std::iter::from_fn(move || {
-                let entry = cursor.next(&self.disk);
-                entry.or(Err(Failure::KeyFile(number))).transpose()
-            })));
-        }
-        let keys = match index.in_memory.get(&number) {
-            Some(keys) => keys.clone(),
-            // Sorting a large table here would block the node, and its rewrite is about to restore
-            // the file.
-            None if index.lost.contains(&number) && table.bytes() > SMALL_JOB_BYTES => {
-                return Err(Failure::Unavailable);
-            }
-            None => {
-                let keys = sorted_keys(&self.disk, table).or(Err(Failure::Unavailable))?;
-                let keys = Arc::new(keys);
-                index.in_memory.insert(number, keys.clone());
-                keys
-            }
+        let mut merge = self.merge_keys(&index, &range, wait)?;
+        let mut page = KeyPage {
+            keys: KeyBuffer::with_capacity(limit.min(KEYS_EXPECTED)),
+            boundary: None,
         };
-        let entries = keys.positions(range).map(move |index| keys.get(index));
-        Ok(directed(entries, range.reverse))
+        // Of the sources that have a key, the first is the newest.
+        while let Some((key, summary)) = merge.first().and_then(|(_, it)| it.current()) {
+            let mut known_gap = None;
+            let cost = if summary.has_value() {
+                gaps.extend(run.end_before(key));
+                if has_all_tokens || tokens.contains(token(key)) {
+                    page.keys.push(key, summary);
+                }
+                ENTRY_COST_BYTES + key.len() as u64
+            } else {
+                run.add(key);
+                // An earlier listing may have found that all keys around this one are deleted.
+                known_gap = index.gaps.around(key);
+                (key.len() / DELETED_KEY_DISCOUNT + 1) as u64
+            };
+            budget = budget.saturating_sub(cost);
+            if budget == 0 || page.keys.len() >= limit {
+                let last = key.to_vec();
+                self.advance_keys(&mut merge, &range, wait)?;
+                let next = merge.first().and_then(|(_, source)| source.key());
+                page.boundary = next.map(|next| boundary(&last, next));
+                break;
+            }
+            if let Some(gap) = known_gap {
+                range.skip_to(if range.reverse { &gap.start } else { &gap.end }.clone());
+                merge = self.merge_keys(&index, &range, wait)?;
+            } else {
+                self.advance_keys(&mut merge, &range, wait)?;
+            }
+        }
+        gaps.extend(run.end_at(|| page.boundary.clone()));
+        drop(merge);
+        drop(index);
+        for gap in gaps {
+            self.keys.write().gaps.insert(gap);
+        }
+        Ok(page)
     }
-}
 
-fn directed<'a>(keys: impl DoubleEndedIterator<Item = KeyEntry> + 'a, reverse: bool) -> Source<'a> {
-    match reverse {
-        true => Box::new(keys.rev().map(Ok)),
-        false => Box::new(keys.map(Ok)),
+    /// Starts a merge of the keys in `range`, with the sources newest first.
+    fn merge_keys<'a>(
+        &'a self,
+        index: &'a KeyIndex,
+        range: &KeyRange,
+        wait: Wait,
+    ) -> Result<KeyMerge<Source<'a>>, Failure> {
+        if self.is_in_memory() {
+            let summarize = |key: &'a [u8]| {
+                let record = self.memtable.get(&Key::new(key).ok()?)?;
+                Some((key, Summary::of(record)))
+            };
+            let keys: Entries<'a> = Box::new(self.live_keys(range).filter_map(summarize));
+            let source = Source::Memory(Lookahead::new(keys));
+            return Ok(KeyMerge::new(vec![source], range));
+        }
+        let mut sources = Vec::with_capacity(self.tables.len() + 2);
+        for memtable in [&self.memtable].into_iter().chain(self.frozen.as_deref()) {
+            let keys = memtable.summaries(range, wait).ok_or(Failure::WouldWait)?;
+            sources.push(Source::memory(keys, range));
+        }
+        for table in self.tables.iter().rev() {
+            let number = table.number();
+            sources.push(if let Some(file) = index.files.get(&number) {
+                let read = |file: &KeyFile, block| self.key_block(file, block, wait);
+                let cursor = KeyCursor::new(file.clone(), range, read);
+                Source::File(cursor.or(Err(Failure::KeyFile(number)))?)
+            } else if let Some(keys) = index.in_memory.get(&number) {
+                Source::memory(keys.within(range), range)
+            } else {
+                return Err(Failure::Unsorted(table.clone()));
+            });
+        }
+        Ok(KeyMerge::new(sources, range))
+    }
+
+    #[inline]
+    fn advance_keys(
+        &self,
+        merge: &mut KeyMerge<Source<'_>>,
+        range: &KeyRange,
+        wait: Wait,
+    ) -> Result<(), Failure> {
+        merge.advance(|source| match source {
+            Source::Memory(keys) => {
+                keys.advance();
+                Ok(())
+            }
+            Source::File(cursor) => cursor
+                .advance(range, |file, block| self.key_block(file, block, wait))
+                .map_err(|Unusable| Failure::KeyFile(cursor.table())),
+        })
+    }
+
+    /// Returns a block of a key file, reading and caching it on a miss.
+    fn key_block(&self, file: &KeyFile, index: usize, wait: Wait) -> Result<Arc<[u8]>, Unusable> {
+        if let Some(cached) = self.cache.read().get(file, index) {
+            return Ok(cached.bytes());
+        }
+        let block = file.read_block(&self.disk, index, wait)?;
+        let mut cache = self.cache.write();
+        cache.insert(file, index, block.clone(), self.settings.cache_bytes);
+        Ok(block)
+    }
+
+    /// Keeps the keys of a table without a key file in memory. Returns `None` if they are unavailable.
+    fn sort_in_memory(&self, table: &Arc<Table>) -> Option<()> {
+        // Sorting a large table here would block the node, and its rewrite is about to restore the file.
+        if self.keys.read().lost.contains(&table.number()) && table.bytes() > SMALL_JOB_BYTES {
+            return None;
+        }
+        let keys = sorted_keys(&self.disk, table).ok()?;
+        let mut index = self.keys.write();
+        index.in_memory.insert(table.number(), keys.into());
+        Some(())
     }
 }
 
@@ -255,7 +245,7 @@ fn sorted_keys(disk: &impl Disk, table: &Arc<Table>) -> Result<KeyBuffer, LsmErr
     let mut keys = KeyBuffer::default();
     cursor.advance(disk)?;
     while let Some((_, key, entry)) = cursor.entry() {
-        keys.push(key, encodes_value(entry));
+        keys.push(key, Summary::of_encoded(entry));
         cursor.advance(disk)?;
     }
     keys.sort();

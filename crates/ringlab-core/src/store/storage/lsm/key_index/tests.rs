@@ -15,7 +15,9 @@ use crate::store::model::version::{Dot, Siblings};
 use crate::store::storage::conformance::TINY;
 use crate::store::storage::disk::MemoryDisk;
 use crate::store::storage::key_range::has_value;
-use crate::store::storage::{KeyRange, LsmSettings, RangeSet, Safeguards, StorageEngine, Work};
+use crate::store::storage::{
+    KeyRange, LsmSettings, RangeSet, Safeguards, StorageEngine, Summary, Wait, Work,
+};
 
 type Engine = Lsm<MemoryDisk>;
 
@@ -57,7 +59,8 @@ fn action() -> impl Strategy<Value = Action> {
 }
 
 fn record(kind: u8) -> Siblings {
-    let mut record = Siblings::preloaded(Value::new(&vec![7; kind.into()]).unwrap());
+    let value = Value::new(&vec![7; kind.into()]).unwrap();
+    let mut record = Siblings::preloaded(value.clone());
     let later = Dot {
         counter: 2,
         ..Dot::PRELOADED
@@ -65,6 +68,8 @@ fn record(kind: u8) -> Siblings {
     match kind {
         0 => record = Siblings::default(),
         1 => record.write(later, record.context(), None),
+        2 => record.write(later, Default::default(), None),
+        3 => record = Siblings::preloaded(value.expiring_at(1_000)),
         _ => {}
     }
     record
@@ -105,8 +110,12 @@ fn files(engine: &Engine, suffix: &str) -> Vec<String> {
 fn list(engine: &Engine, mut range: KeyRange, budget: u64) -> Option<(Vec<Vec<u8>>, usize)> {
     let (all, mut keys) = (RangeSet::default().complement(), Vec::new());
     for pages in 1.. {
-        let page = engine.scan_ordered(&range, &all, 50, budget).unwrap()?;
-        keys.extend(page.records.iter().map(|(key, _)| key.bytes().to_vec()));
+        let page = engine.first_keys(&range, &all, 50, budget, Wait::Allowed)?;
+        for (key, summary) in page.keys.iter() {
+            let record = engine.get(&Key::new(key).unwrap()).unwrap().unwrap();
+            assert_eq!(summary, Summary::of(&record));
+            keys.push(key.to_vec());
+        }
         match page.boundary {
             Some(boundary) => range.skip_to(boundary),
             None => return Some((keys, pages)),
