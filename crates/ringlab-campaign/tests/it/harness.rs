@@ -340,7 +340,11 @@ impl TestCluster {
             records.any(|record| self.checks.covers(&record, id))
         };
         let recovered = self.node_ids().filter_map(|id| self.recover_copy(id));
-        let copies = recovered.filter(has_write).take(w).count();
+        // A damaged replica deletes its ranges before it fetches them again, which may fall between its
+        // copy of the write and the acknowledgement.
+        let will_fetch = |node: &Node| node.needs_resync() && self.owners(key).contains(&node.id());
+        let holders = recovered.filter(|node| has_write(node) || will_fetch(node));
+        let copies = holders.take(w).count();
         if copies < w {
             let detail = format!("{key:?} {id:?} would survive a crash on only {copies} disks");
             self.checks.violate(Invariant::AcknowledgedIsStored, detail);
