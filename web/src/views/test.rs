@@ -14,6 +14,7 @@ use gloo::utils::document;
 use ringlab_sim::internal::lab::protocol::{
     Finding, OperationSummary, Party, Sequence, TestFailure, TestHistory,
 };
+use web_sys::Element;
 use yew::prelude::*;
 
 use self::lanes::Lanes;
@@ -119,6 +120,14 @@ pub(crate) fn TestTab(Props { state }: &Props) -> Html {
             }
         </>
     };
+    portal(content, host)
+}
+
+#[expect(
+    clippy::disallowed_methods,
+    reason = "only a portal of the first application would take the second one's number"
+)]
+fn portal(content: Html, host: Element) -> Html {
     create_portal(content, host)
 }
 
