@@ -314,7 +314,10 @@ impl Checks {
                 let replicas = placement.replicas(key.token());
                 let r = (placement.sizes.r as usize).min(replicas.len());
                 let reachable = replicas.iter().filter(|owner| !self.lost.contains(owner));
-                let records = reachable.map(|id| cluster.node(*id).unwrap().cell(key).unwrap());
+                let nodes = reachable.map(|id| cluster.node(*id).unwrap());
+                // A damaged node is in no read quorum for the ranges that it deletes and fetches again.
+                let serving = nodes.filter(|node| !node.needs_resync());
+                let records = serving.map(|node| node.cell(key).unwrap());
                 let lacks = |record| history.unseen(history.acknowledged(), &record);
                 let mut lacking: Vec<usize> = records.flat_map(lacks).collect();
                 lacking.sort_unstable();
