@@ -147,7 +147,7 @@ pub struct Opening {
     pub view: LinkedView,
     /// See [`ViewState::run`].
     pub run: u64,
-    /// See [`ViewState::is_resumed`].
+    /// Whether the tab has returned to the run after a reload or Back.
     pub is_resumed: bool,
     /// The generation of the run that is still on screen.
     pub replaced: u32,

@@ -19,7 +19,7 @@ extern "C" {
     /// Changes or removes a part. It is stored with the next [`save`].
     pub(crate) fn set(name: &str, text: Option<&str>);
 
-    /// Stores all parts. Returns `false` if some had no room.
+    /// Writes the session to the tab's storage. Returns `false` if some of it did not fit.
     pub(crate) fn save() -> bool;
 }
 

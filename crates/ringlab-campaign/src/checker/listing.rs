@@ -1,4 +1,5 @@
-//! Checks that an ordered listing gives what reading every record would give (M3).
+//! Checks that an ordered listing returns the same entries as reading and merging every replica's records.
+//! This is part of invariant M3 in `INVARIANTS.md`.
 
 use std::collections::BTreeMap;
 

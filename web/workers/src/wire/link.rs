@@ -112,7 +112,7 @@ pub struct Saved {
     pub fragment: Result<String, String>,
     /// This run with all its branches, and the runs that were left.
     pub runs: String,
-    /// The user's keys, if they are new. Empty if they are too many.
+    /// The user's keys: `None` if they have not changed, and an empty string if there are too many to save.
     pub keys: Option<String>,
 }
 

@@ -145,7 +145,8 @@ impl Visits {
         self.unreadable.len() < count
     }
 
-    /// Returns the visit that `fragment` leads to, if it starts over, or leaves or resumes the course.
+    /// Returns the run to show for a URL fragment that starts over, leaves the course or resumes it.
+    /// Returns `None` for any other fragment.
     pub(super) fn find(&self, fragment: &str) -> Option<Visit> {
         let (left, fresh) = if fragment == PLAY || fragment == NEW {
             let mut fresh = first_visit().0;

@@ -8,7 +8,8 @@ use super::{Abandonment, ClientFault, OperationKind, OperationSummary, TestHisto
 
 /// How many keys' last reads stand for what the test checked.
 const FINAL_READS_MAX: usize = 3;
-/// The most writes of other keys that a client may make before its retry, as when it starts a move again.
+/// A write still counts as the retry of a failed one if the client wrote other keys at most this many times
+/// in between. A client that repeats a change of two keys does that.
 const WRITES_BEFORE_RETRY_MAX: u32 = 2;
 /// The first [rank](TestHistory::rank) of the findings that are usually harmless.
 const HARMLESS: u8 = 4;
@@ -36,7 +37,7 @@ pub enum Finding {
         /// The second write.
         write: u32,
     },
-    /// A read returned an older value than a client had seen before it began.
+    /// A read returned an older value than one that a client had already seen when the read began.
     WentBack {
         /// The request that read or wrote the newer value.
         witness: u32,
