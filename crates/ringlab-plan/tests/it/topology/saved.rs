@@ -58,7 +58,10 @@ fn every_recorded_file_and_placement_survives() {
         check(&parse(case["config"].as_str().unwrap()).unwrap());
     }
     for placement in registry::all() {
-        check(&parse(&format!("algorithm: {placement}\nnodes: ['0', '1', '2']")).unwrap());
+        let list = format!("algorithm: {placement}\nnodes: ['0', '1', '2']");
+        let mut options = for_planner();
+        options.haproxy_version = "2.6".parse().ok().filter(|_| list.contains("haproxy"));
+        check(&Topology::parse(list.as_bytes(), &options).unwrap());
     }
 }
 
