@@ -8,7 +8,7 @@ use std::time::Duration;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::settings::{AntiEntropy, Setting};
 use ringlab_core::store::node::StartError;
-use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::protocol::layout::{MembershipChange, Step};
 
 use crate::harness::{Invariant, RARE_LOSS, Setup, TestCluster, assert_caught, for_each_seed};
 
@@ -147,6 +147,39 @@ fn a_forgotten_join_whose_node_has_gone_delays_only_one_request() {
         cluster.kill(joiner);
         assert_eq!(change_quorum(&mut cluster), None);
         assert_eq!(change_quorum(&mut cluster), Some(2));
+        cluster
+    });
+}
+
+#[test]
+fn a_restored_only_replica_fetches_the_ranges_that_it_had_gained() {
+    for_each_seed(SEEDS, |seed| {
+        let mut cluster = TestCluster::new(Setup {
+            quorum: (1, 1, 1),
+            ..Setup::new(seed, 4)
+        });
+        cluster.run_requests(40);
+        let heir = NodeId(1);
+        let keys = |cluster: &TestCluster| cluster.node(heir).storage().load().keys;
+        let (copy, keys_before) = (cluster.disk(heir).clone(), keys(&cluster));
+        let leave = MembershipChange {
+            remove: vec![NodeId(3)],
+            ..MembershipChange::default()
+        };
+        cluster.request_change(LEADER, leave);
+        while cluster.node(heir).layout().unwrap().stage().step != Step::Committed {
+            cluster.step();
+        }
+        let keys_after = keys(&cluster);
+        assert!(keys_after > keys_before);
+
+        cluster.pause(LEADER);
+        cluster.roll_back(heir, copy);
+        cluster.recover(heir).unwrap();
+        cluster.run_for(SETTLE_TIME);
+        cluster.take_over(NodeId(2), &[]);
+        cluster.run_for(SETTLE_TIME);
+        assert_eq!(keys(&cluster), keys_after);
         cluster
     });
 }

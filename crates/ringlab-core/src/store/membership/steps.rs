@@ -201,6 +201,11 @@ impl MembershipState {
         // must then decline the writes that go to the old owners only.
         if is_member && cx.replica.damage().is_restored() {
             self.interrupted_version = Some(change.version);
+            // It may also have received ranges. A resync that has waited for an operator covers only the
+            // ranges of the old layout by now, so it must take up these again.
+            let gained = change.copied_to(self.id);
+            let uncovered = gained.difference(cx.replica.damage().ranges());
+            resync_copies(cx.replica, &uncovered, out);
         }
         // The ranges that arrive may lack dots which this node assigned when it last owned them.
         if change.targets.contains(&self.id) {
