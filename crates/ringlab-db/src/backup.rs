@@ -10,7 +10,7 @@ mod batch;
 use std::time::Duration;
 
 pub use self::batch::Destination;
-pub use self::export::Export;
+pub use self::export::{Export, ExportPage};
 pub use self::import::{Import, ImportOptions};
 use crate::api_error::{ApiError, ApiResult};
 

@@ -12,7 +12,7 @@ pub mod backend {
 
 /// Exports and imports while the store runs.
 pub mod backup {
-    pub use crate::backup::{Destination, Export, Import, ImportOptions};
+    pub use crate::backup::{Destination, Export, ExportPage, Import, ImportOptions};
 }
 
 /// Ringlab's own store and its administration.

@@ -14,6 +14,15 @@ pub struct Export {
     has_started: bool,
 }
 
+/// A page that has been read. Formatting it needs no store, and so can overlap the reading of the next.
+pub struct ExportPage {
+    /// Set in the first page.
+    estimated_keys: Option<u64>,
+    entries: Vec<Entry>,
+    /// Set in the last page.
+    total_keys: Option<u64>,
+}
+
 impl Export {
     pub const fn new(scan: Scan) -> Self {
         Self {
@@ -32,14 +41,14 @@ impl Export {
         self.has_started && self.scan.cursor.is_none()
     }
 
-    /// Returns the lines of the next page. The first page has the header, and the last the trailer.
+    /// Reads the next page.
     ///
-    /// `reserve` is asked for the memory that the lines will need, and its result is returned with them.
+    /// `reserve` is asked for the memory that its lines will need, and the result is returned with the page.
     pub async fn next_page<R>(
         &mut self,
         backend: &dyn Backend,
         reserve: impl Fn(usize) -> ApiResult<R>,
-    ) -> ApiResult<(Vec<u8>, R)> {
+    ) -> ApiResult<(ExportPage, R)> {
         let (page, reservation) = with_retries(|| async {
             let page = backend.scan(&self.scan).await?;
             let bytes = |entry: &Entry| entry.key.len() + Object::json_bytes(&entry.objects);
@@ -47,19 +56,26 @@ impl Export {
             Ok((page, reservation))
         })
         .await?;
-        let mut lines = match self.has_started {
-            true => Vec::new(),
-            false => header(backend.estimated_keys()),
-        };
-        for entry in page.entries {
-            write_record(&entry, &mut lines)?;
-            self.keys += 1;
-        }
-        self.has_started = true;
+        let is_first = !std::mem::replace(&mut self.has_started, true);
+        self.keys += page.entries.len() as u64;
         self.scan.cursor = page.cursor;
-        if self.is_finished() {
-            lines.extend(trailer(self.keys));
+        let page = ExportPage {
+            estimated_keys: is_first.then(|| backend.estimated_keys()),
+            entries: page.entries,
+            total_keys: self.is_finished().then_some(self.keys),
+        };
+        Ok((page, reservation))
+    }
+}
+
+impl ExportPage {
+    /// Formats the page. The first page has the backup's header, and the last its trailer.
+    pub fn into_lines(self) -> ApiResult<Vec<u8>> {
+        let mut lines = self.estimated_keys.map(header).unwrap_or_default();
+        for entry in self.entries {
+            write_record(&entry, &mut lines)?;
         }
-        Ok((lines, reservation))
+        lines.extend(self.total_keys.into_iter().flat_map(trailer));
+        Ok(lines)
     }
 }

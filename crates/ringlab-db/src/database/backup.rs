@@ -5,13 +5,14 @@
 use std::io::{self, ErrorKind, Read, Write};
 use std::sync::Arc;
 
+use futures_util::future::join;
 use ringlab_core::internal::api::{Quorum, Scan};
 use ringlab_core::internal::backup::Stored;
 
 use super::lifecycle::Open;
 use super::{BackupError, Database, for_library};
 use crate::api_error::ApiError;
-use crate::backup::{Destination, Export, Import, ImportOptions};
+use crate::backup::{Destination, Export, ExportPage, Import, ImportOptions};
 
 /// How much of a backup is read at a time. The store's thread parses it without a pause.
 const CHUNK_BYTES: usize = 64 << 10;
@@ -59,23 +60,31 @@ impl Database {
     /// Fails if a part of the store is unavailable, it is closed, or `out` fails. What was written is
     /// then incomplete, and an import reports that.
     pub async fn export(&self, mut out: impl Write) -> Result<u64, BackupError> {
-        let mut export = Export::new(Scan::new(Vec::new(), Quorum::default()));
+        let mut write = |page: ExportPage| {
+            let lines = page.into_lines().map_err(without_prefix_advice);
+            out.write_all(&lines.map_err(BackupError::export)?)
+                .map_err(BackupError::export)
+        };
+        let export = Export::new(Scan::new(Vec::new(), Quorum::default()));
+        let (mut export, mut page) = self.read_page(export).await?;
         while !export.is_finished() {
-            let next_page = |open: Arc<Open>| async move {
-                let (lines, ()) = export.next_page(&*open.backend, |_| Ok(())).await?;
-                Ok((export, lines))
-            };
-            let page = self
-                .state
-                .call(false, next_page)
-                .await
-                .map_err(without_prefix_advice);
-            let lines;
-            (export, lines) = page.map_err(BackupError::export)?;
-            out.write_all(&lines).map_err(BackupError::export)?;
+            // The store reads the next page while this task writes the current one.
+            let (next, written) = join(self.read_page(export), async { write(page) }).await;
+            written?;
+            (export, page) = next?;
         }
+        write(page)?;
         out.flush().map_err(BackupError::export)?;
         Ok(export.keys())
+    }
+
+    async fn read_page(&self, mut export: Export) -> Result<(Export, ExportPage), BackupError> {
+        let read = |open: Arc<Open>| async move {
+            let (page, ()) = export.next_page(&*open.backend, |_| Ok(())).await?;
+            Ok((export, page))
+        };
+        let page = self.state.call(false, read).await;
+        page.map_err(|error| BackupError::export(without_prefix_advice(error)))
     }
 
     /// Replaces the keys that are in a backup, leaves the others alone, and returns the number of

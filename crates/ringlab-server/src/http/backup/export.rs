@@ -52,7 +52,7 @@ pub(super) async fn export_keys(State(app): AppState, uri: Uri) -> HttpResult<Re
 /// Returns the next lines, and the export itself unless they are the last.
 async fn next_page(app: Arc<App>, mut export: Export) -> ApiResult<(Bytes, Option<Export>)> {
     let reserve = |bytes| app.buffers.reserve(bytes);
-    let (lines, reservation) = export.next_page(&*app.backend, reserve).await?;
+    let (page, reservation) = export.next_page(&*app.backend, reserve).await?;
     let rest = (!export.is_finished()).then_some(export);
-    Ok((reservation.attach(lines), rest))
+    Ok((reservation.attach(page.into_lines()?), rest))
 }
