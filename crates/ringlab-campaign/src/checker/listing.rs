@@ -1,7 +1,7 @@
-//! Checks that an ordered listing returns the same entries as reading and merging every replica's records.
-//! This is part of invariant M3 in `INVARIANTS.md`.
+//! Checks that an ordered listing returns the same entries as reading and merging the records of every
+//! replica that it has asked. This is part of invariant M3 in `INVARIANTS.md`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ringlab_core::internal::api::{
     Content, Deployment, Entry, IndexRequest, Order, OrderedPlan, Presentation, Quorum, Scan,
@@ -53,7 +53,8 @@ impl Invariant for OrderedListing {
 
 /// Describes a wrong listing. A node that cannot answer is left to other checkers.
 fn find_difference(cluster: &Cluster, layout: &Layout) -> Option<String> {
-    let records = merged_records(cluster, layout)?;
+    let members = layout.placement().ring.nodes().map(|member| member.id);
+    let records = merged_records(cluster, layout, members)?;
     // The clocks may be wrong, so this picks a time at which only some values have expired.
     let mut deadlines = Vec::from_iter(records.values().filter_map(Siblings::next_expiry));
     deadlines.sort_unstable();
@@ -74,9 +75,11 @@ fn find_difference(cluster: &Cluster, layout: &Layout) -> Option<String> {
             reverse,
             has_peers,
         };
-        let entries = records
-            .iter()
-            .map(|(key, record)| presentation.entry(key, record.clone(), content));
+        let mut asked = BTreeSet::new();
+        let listed = list(cluster, layout, presentation, variant, &mut asked)?;
+        let entries = merged_records(cluster, layout, asked)?
+            .into_iter()
+            .map(|(key, record)| presentation.entry(&key, record, content));
         let expected = entries
             .filter_map(Result::transpose)
             .collect::<Result<Vec<_>, _>>();
@@ -85,7 +88,6 @@ fn find_difference(cluster: &Cluster, layout: &Layout) -> Option<String> {
         if reverse {
             expected.reverse();
         }
-        let listed = list(cluster, layout, presentation, variant)?;
         if listed != expected {
             return Some(format!("{variant:?} lists {listed:?}, not {expected:?}"));
         }
@@ -93,19 +95,20 @@ fn find_difference(cluster: &Cluster, layout: &Layout) -> Option<String> {
     None
 }
 
-/// Merges the records of each key's replicas. Returns `None` unless they all have their data.
-fn merged_records(cluster: &Cluster, layout: &Layout) -> Option<BTreeMap<Key, Siblings>> {
+/// Merges the records of each key's replicas among `nodes`. Returns `None` unless they all have their data.
+fn merged_records(
+    cluster: &Cluster,
+    layout: &Layout,
+    nodes: impl IntoIterator<Item = NodeId>,
+) -> Option<BTreeMap<Key, Siblings>> {
     let mut merged = BTreeMap::<Key, Siblings>::new();
-    for member in layout.placement().ring.nodes() {
-        let node = cluster.node(member.id).filter(|it| !it.needs_resync())?;
+    for id in nodes {
+        let node = cluster.node(id).filter(|it| !it.needs_resync())?;
         for (key, _) in node.storage().try_records().ok()? {
             // A listing has no preloaded rows.
             let written = node.storage().engine().get(&key).ok()?;
             if let Some(record) = written
-                && layout
-                    .placement()
-                    .replicas(key.token())
-                    .contains(&member.id)
+                && layout.placement().replicas(key.token()).contains(&id)
             {
                 merged.entry(key).or_default().join(&record);
             }
@@ -114,12 +117,13 @@ fn merged_records(cluster: &Cluster, layout: &Layout) -> Option<BTreeMap<Key, Si
     Some(merged)
 }
 
-/// Returns `None` if some node cannot answer.
+/// Lists all keys, and adds the nodes that were asked to `asked`. Returns `None` if one of them cannot answer.
 fn list(
     cluster: &Cluster,
     layout: &Layout,
     presentation: Presentation,
     variant: Variant,
+    asked: &mut BTreeSet<NodeId>,
 ) -> Option<Vec<(String, Option<String>)>> {
     let has_bug = cluster
         .interceptor()
@@ -141,13 +145,14 @@ fn list(
     let mut listed = Vec::new();
     loop {
         let plan = OrderedPlan::new(&scan, layout.stage().version, layout.placement());
-        let mut plan = plan.ok()?;
-        while let Some(requests) = plan.next_round() {
-            for (id, request) in requests {
-                plan.add_answer(id, Some(ask(id, request)?));
-            }
-        }
-        let page = plan.finish(presentation).ok()?;
+        let mut have_all_answered = true;
+        let page = plan.ok()?.run(presentation, |id, request| {
+            asked.insert(id);
+            let answer = ask(id, request);
+            have_all_answered &= answer.is_some();
+            answer
+        });
+        let page = page.ok().filter(|_| have_all_answered)?;
         listed.extend(page.entries.into_iter().map(identify));
         scan.cursor = page.cursor;
         if scan.cursor.is_none() {

@@ -13,6 +13,8 @@ const GETS_PER_TASK_YIELD: u32 = 64;
 /// The number of gets between two yields to the OS scheduler while a write is in progress. A lower number
 /// favours writers over readers.
 const GETS_PER_THREAD_YIELD: u32 = 128;
+/// The number of gets that a page of a listing counts as. It divides [`GETS_PER_THREAD_YIELD`].
+const GETS_PER_PAGE: u32 = 32;
 
 thread_local! {
     /// The gets that this thread has made since it last began a write. A thread that also writes has to
@@ -48,9 +50,9 @@ impl Pacing {
         }
     }
 
-    /// Like [`Self::before_get`], for a page of a listing, which counts as enough gets to yield every time.
+    /// Like [`Self::before_get`], for a page of a listing. It always yields to the async executor.
     pub(super) async fn before_page(&self) {
-        if self.must_yield_thread(GETS_PER_THREAD_YIELD) {
+        if self.must_yield_thread(count_page()) {
             thread::yield_now();
         }
         yield_task().await;
@@ -87,6 +89,13 @@ impl Drop for Writing {
 /// Records a get, and returns how many this thread has made since it last began a write.
 fn count_get() -> u32 {
     GETS.set(GETS.get().wrapping_add(1));
+    GETS.get()
+}
+
+/// Like [`count_get`], for a page. The count goes to a multiple of [`GETS_PER_PAGE`], so it skips no yield.
+fn count_page() -> u32 {
+    let whole_pages = GETS.get() / GETS_PER_PAGE * GETS_PER_PAGE;
+    GETS.set(whole_pages.wrapping_add(GETS_PER_PAGE));
     GETS.get()
 }
 

@@ -227,17 +227,19 @@ impl Listing {
     /// Adds the result of that scan. Returns whether to run another, which the driver may decline.
     pub fn add(&mut self, page: Page) -> bool {
         let has_more = self.scan.advance(&page);
-        for entry in page.entries {
-            if check_key(&entry.key).is_err() {
-                continue;
-            }
-            let escapes = entry.key.iter().filter(|b| !b.is_ascii_alphanumeric());
-            self.bytes += entry.key.len() + 2 * escapes.count();
+        let mut entries = page.entries;
+        entries.retain(|entry| check_key(&entry.key).is_ok());
+        for entry in &entries {
+            self.bytes += escaped_length(&entry.key);
             if let (Some(context), Some(etag)) = (&entry.context, &entry.etag) {
                 self.bytes += ENTRY_SYNTAX_BYTES + context.len() + etag.len();
             }
             self.bytes += Object::json_bytes(&entry.objects);
-            self.entries.push(entry);
+        }
+        if self.entries.is_empty() {
+            self.entries = entries;
+        } else {
+            self.entries.append(&mut entries);
         }
         has_more && self.bytes < Self::BYTES_MAX
     }
@@ -257,4 +259,21 @@ impl Listing {
         }
         (self.entries, self.scan.cursor)
     }
+}
+
+/// Returns the most characters that `key` has in a response, where any byte but a letter or a digit may take three.
+fn escaped_length(key: &[u8]) -> usize {
+    // Testing each byte instead takes a tenth of the time of a listing.
+    const WIDTHS: [u8; 256] = {
+        let (mut widths, mut byte) = ([3; 256], 0u8);
+        while byte.is_ascii() {
+            if byte.is_ascii_alphanumeric() {
+                widths[byte as usize] = 1;
+            }
+            byte += 1;
+        }
+        widths
+    };
+    let width = |&byte: &u8| usize::from(WIDTHS[usize::from(byte)]);
+    key.iter().map(width).sum()
 }

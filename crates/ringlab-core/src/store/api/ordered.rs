@@ -1,7 +1,8 @@
 //! Lists a cluster's keys in byte order. A page is read in rounds:
 //!
 //! 1. Every node reads the first keys of the range from its index, each with a [`Summary`] of its record. The
-//!    page ends where the first of them stopped, because only up to there has every node been heard.
+//!    page ends where the first of them stopped, because only up to there has every node been heard. A listing
+//!    of only keys goes on as soon as a quorum has answered.
 //! 2. If a key's replicas gave the same summary, one of them is asked for the record, unless the summary is
 //!    all that the listing needs. Otherwise all are asked, and their records are merged. That includes a
 //!    replica that did not report the key: an index omits tombstones, and the others may have missed this one.
@@ -29,7 +30,7 @@ pub use self::request::{IndexAnswer, IndexRequest, IndexSlice};
 /// The reading of one page under one placement.
 ///
 /// The driver calls [`Self::next_round`] until that returns `None`, and passes the outcome of each request
-/// to [`Self::add_answer`].
+/// to [`Self::add_answer`], until the plan [has enough](Self::has_enough_answers).
 #[derive(Debug)]
 pub struct OrderedPlan<'a> {
     scan: &'a Scan,
@@ -107,7 +108,7 @@ impl<'a> OrderedPlan<'a> {
         })
     }
 
-    /// Runs all rounds, for a driver that can `ask` each node at once.
+    /// Runs all rounds, for a driver to which `ask` returns each node's answer immediately.
     ///
     /// # Errors
     ///
@@ -119,10 +120,32 @@ impl<'a> OrderedPlan<'a> {
     ) -> ApiResult<Page> {
         while let Some(requests) = self.next_round() {
             for (node, request) in requests {
+                if self.has_enough_answers() {
+                    break;
+                }
                 self.add_answer(node, ask(node, request));
             }
         }
         self.finish(presentation)
+    }
+
+    /// Returns whether the round can end without the outcomes of its other requests.
+    #[must_use]
+    pub fn has_enough_answers(&self) -> bool {
+        let whole_copies = self.sources.iter().filter(|it| it.tokens.is_everything());
+        matches!(self.round, Round::Keys(_))
+            && self.may_skip_nodes()
+            && whole_copies.count() >= self.needed as usize
+    }
+
+    /// Returns whether nodes beyond a quorum may be left out although they could answer.
+    ///
+    /// That needs R + W > N, or else such a node may be the only one with an acknowledged write. A listing of
+    /// values asks all nodes anyway, because they share the reading of the records.
+    #[must_use]
+    pub fn may_skip_nodes(&self) -> bool {
+        let quorum = self.placement.effective_quorum();
+        self.scan.content == Content::Keys && self.needed + quorum.w > quorum.replication.n
     }
 
     /// Ends the current round, and returns the requests of the next, if the page needs another.
@@ -145,13 +168,16 @@ impl<'a> OrderedPlan<'a> {
         if let Round::Keys(answers) = &mut self.round {
             if let Some(mut answer) = answer {
                 answer.summarize_records();
-                self.sources.push(Source {
+                let source = Source {
                     node,
                     tokens: take(&mut answer.complete),
                     due: Vec::new(),
                     asked: Vec::new(),
-                });
-                answers.push(answer);
+                };
+                // A node's share of the records follows from its position, which must not depend on timing.
+                let position = self.sources.partition_point(|other| other.node < node);
+                self.sources.insert(position, source);
+                answers.insert(position, answer);
             }
         } else if let Some(source) = self.sources.iter().position(|it| it.node == node) {
             self.add_records(source, answer.unwrap_or_default());
@@ -203,6 +229,26 @@ impl<'a> OrderedPlan<'a> {
 
     /// Turns the keys that the sources have reported into candidates, up to the page's end or its window.
     fn merge_keys(&mut self, answers: &[IndexAnswer]) {
+        let most_keys = answers.iter().map(|answer| answer.keys.len()).max();
+        self.candidates.reserve(most_keys.unwrap_or_default());
+        // The answers cover the range as it was before their boundaries shorten it.
+        let asked = self.range.clone();
+        for boundary in answers.iter().filter_map(|answer| answer.boundary.clone()) {
+            self.stop_at(boundary);
+        }
+        // Replicas usually agree, and comparing their answers whole is much faster than merging them.
+        if let [first, others @ ..] = answers
+            && answers.iter().all(|answer| answer.records.is_empty())
+            && others.iter().all(|other| other.keys == first.keys)
+        {
+            for (key, summary) in first.keys.iter() {
+                if !self.admits(key) {
+                    break;
+                }
+                self.add_agreed(key, summary, 0..answers.len());
+            }
+            return;
+        }
         let reports = answers.iter().enumerate().map(|(source, answer)| {
             let mut records = answer.records.iter().map(|(_, record)| record);
             Lookahead::new(answer.keys.iter().map(move |(key, summary)| {
@@ -215,28 +261,30 @@ impl<'a> OrderedPlan<'a> {
                 (key, report)
             }))
         });
-        let mut merge = KeyMerge::new(reports.collect(), &self.range);
-        for boundary in answers.iter().filter_map(|answer| answer.boundary.clone()) {
-            self.stop_at(boundary);
-        }
-        let most_keys = answers.iter().map(|answer| answer.keys.len()).max();
-        self.candidates.reserve(most_keys.unwrap_or_default());
-        while let Some(&(key, _)) = merge.first().and_then(|(_, it)| it.current.as_ref()) {
-            if self.has_more && !self.range.contains(key) {
-                break;
-            }
-            if self.candidates.len() >= self.scan.window()
-                && let Some(last) = self.candidates.last()
-            {
-                self.stop_at(boundary(last.key(), key));
-                break;
-            }
+        let mut merge = KeyMerge::new(reports.collect(), &asked);
+        while let Some(&(key, _)) = merge.first().and_then(|(_, it)| it.current.as_ref())
+            && self.admits(key)
+        {
             let holders = merge.holders().filter_map(|(_, it)| it.current.as_ref());
             let reports = SmallVec::<[_; 4]>::from_iter(holders.map(|(_, report)| report));
             self.add_candidate(key, &reports);
             drop(reports);
             merge.skip();
         }
+    }
+
+    /// Returns whether the next key still belongs to the page. A full window ends the page before it.
+    fn admits(&mut self, key: &[u8]) -> bool {
+        if self.has_more && !self.range.contains(key) {
+            return false;
+        }
+        if self.candidates.len() >= self.scan.window()
+            && let Some(last) = self.candidates.last()
+        {
+            self.stop_at(boundary(last.key(), key));
+            return false;
+        }
+        true
     }
 
     /// Adds a key that at least one source has reported, and notes whose records it needs.
@@ -246,15 +294,10 @@ impl<'a> OrderedPlan<'a> {
         let is_reported_by_all = reports.len() == self.sources.len()
             || reports.len() == self.replicas(token(key)).count();
         let is_agreed = is_reported_by_all && reports.iter().all(|it| it.summary == summary);
-        if is_agreed
-            && self.scan.content == Content::Keys
-            && let Some(deadline) = summary.deadline()
-        {
-            let key = key.to_vec();
-            return self.candidates.push(Candidate::Known { key, deadline });
+        if is_agreed && reports.iter().all(|report| report.record.is_none()) {
+            return self.add_agreed(key, summary, reports.iter().map(|report| report.source));
         }
         let Ok(key) = Key::new(key) else { return };
-        let (position, mut expected) = (self.candidates.len(), None);
         let mut record = Siblings::default();
         let sent = reports.iter().filter_map(|report| report.record);
         sent.for_each(|sent| record.join(sent));
@@ -264,19 +307,39 @@ impl<'a> OrderedPlan<'a> {
                     .iter()
                     .any(|it| it.source == source && it.record.is_some())
             };
-            self.ask_replicas(position, key.token(), has_sent);
-        } else if record.is_empty() {
-            // Records are stored in token order, so each replica then caches only its share of the blocks.
-            let chosen = (u128::from(key.token().0) * reports.len() as u128) >> u64::BITS;
-            self.sources[reports[chosen as usize].source]
-                .due
-                .push(position);
-            expected = Some(summary);
+            self.ask_replicas(self.candidates.len(), key.token(), has_sent);
         }
         self.candidates.push(Candidate::Lookup {
             key,
             record,
-            expected,
+            expected: None,
+        });
+    }
+
+    /// Adds a key for which all replicas, the `holders`, gave the same summary and no record.
+    #[inline]
+    fn add_agreed(
+        &mut self,
+        key: &[u8],
+        summary: Summary,
+        mut holders: impl ExactSizeIterator<Item = usize>,
+    ) {
+        if self.scan.content == Content::Keys
+            && let Some(deadline) = summary.deadline()
+        {
+            let key = key.to_vec();
+            return self.candidates.push(Candidate::Known { key, deadline });
+        }
+        let Ok(key) = Key::new(key) else { return };
+        // Records are stored in token order, so each replica then caches only its share of the blocks.
+        let share = (u128::from(key.token().0) * holders.len() as u128) >> u64::BITS;
+        let source = holders.nth(share as usize);
+        let source = source.expect("the share is below the number of holders");
+        self.sources[source].due.push(self.candidates.len());
+        self.candidates.push(Candidate::Lookup {
+            key,
+            record: Siblings::default(),
+            expected: Some(summary),
         });
     }
 

@@ -9,13 +9,14 @@ use super::{KeyRange, Summary};
 const SPAN_BYTES: usize = 32;
 const _: () = assert!(size_of::<Span>() <= SPAN_BYTES);
 
-#[derive(Clone, Debug, Default)]
+/// Two buffers are equal if the same keys and summaries were added to them in the same order.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct KeyBuffer {
     bytes: Vec<u8>,
     spans: Vec<Span>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 struct Span {
     /// Where the key is in the buffer.
     key: Range<usize>,

@@ -101,9 +101,18 @@ impl<S: KeySource> KeyMerge<S> {
             abbreviation,
             source,
         };
-        let is_later = |&head: &Head| self.compare(head, new).then(head.source.cmp(&source));
-        let place = self.heads.partition_point(|head| is_later(head).is_gt());
-        self.heads.insert(place, new);
+        // The largest source usually has the next key again, so the search starts at that end.
+        let mut place = self.heads.len();
+        self.heads.push(new);
+        while let Some(&head) = self.heads[..place].last()
+            && self
+                .compare(head, new)
+                .then(head.source.cmp(&source))
+                .is_lt()
+        {
+            self.heads.swap(place - 1, place);
+            place -= 1;
+        }
     }
 
     /// Compares two keys by their place in the merge.

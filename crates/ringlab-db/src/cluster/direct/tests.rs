@@ -1,7 +1,8 @@
-use std::sync::{Arc, Barrier};
+use std::sync::{Arc, Barrier, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use ringlab_core::internal::api::{Content, Order, Quorum, Scan};
 use ringlab_core::store::model::pair::Key;
 use tempfile::TempDir;
 
@@ -29,7 +30,7 @@ fn get(cluster: &Cluster) -> Option<Siblings> {
 async fn eventually<T>(attempt: impl Fn() -> Option<T>) {
     let deadline = Instant::now() + Duration::from_secs(60);
     while attempt().is_none() {
-        assert!(Instant::now() < deadline, "no get took the direct path");
+        assert!(Instant::now() < deadline, "no read took the direct path");
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
 }
@@ -88,5 +89,41 @@ async fn gets_are_direct_only_with_a_thread_for_each_node() {
     eventually(|| get(&cluster)).await;
     cluster.set_caller_threads(2);
     assert!((0..1000).all(|_| get(&cluster).is_none()));
+    cluster.stop().await;
+}
+
+#[tokio::test]
+async fn only_a_listing_of_keys_with_an_overlapping_quorum_passes_a_busy_node() {
+    let (cluster, _directory) = three_nodes().await;
+    let list = |content, r| {
+        let mut scan = Scan::new(Vec::new(), Quorum::default());
+        scan.quorum.r = Some(r);
+        (scan.order, scan.content) = (Order::Required, content);
+        cluster.list_directly(&scan)
+    };
+    // A node sorts its keys on its own thread, for the first listing.
+    let mut scan = Scan::new(Vec::new(), Quorum::default());
+    scan.order = Order::Required;
+    cluster.scan_page(&scan).await.unwrap();
+    eventually(|| list(Content::Entries, 1)).await;
+
+    let id = *cluster.state().nodes.keys().next().unwrap();
+    let (has_begun, began) = mpsc::channel();
+    let (end, has_ended) = mpsc::channel::<()>();
+    let occupy = move |_: &_| {
+        has_begun.send(()).unwrap();
+        has_ended.recv().unwrap_err();
+    };
+    cluster.send(id, Job::Inspect(Box::new(occupy))).unwrap();
+    began.recv().unwrap();
+    eventually(|| list(Content::Keys, 2)).await;
+    for (content, r) in [
+        (Content::Keys, 1),
+        (Content::Keys, 3),
+        (Content::Entries, 2),
+    ] {
+        assert!(list(content, r).is_none(), "{content:?} with R = {r}");
+    }
+    drop(end);
     cluster.stop().await;
 }

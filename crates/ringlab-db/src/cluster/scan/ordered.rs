@@ -1,6 +1,6 @@
 //! Sends the requests of an [`OrderedPlan`] to the nodes of this process and to its peers.
 
-use futures_util::future::join_all;
+use futures_util::stream::{FuturesUnordered, StreamExt};
 use ringlab_core::internal::api::{IndexAnswer, IndexRequest, IndexSlice, OrderedPlan, Page, Scan};
 use ringlab_core::internal::storage::Wait;
 use ringlab_core::ring::NodeId;
@@ -18,20 +18,25 @@ impl Cluster {
             return None;
         }
         let view = self.view();
-        let mut plan = plan(scan, &view).ok()?;
-        while let Some(requests) = plan.next_round() {
-            for (id, request) in requests {
-                plan.add_answer(id, Some(self.ask_idle_node(id, &request, &view)?));
-            }
-        }
-        plan.finish(self.presentation(&view)).ok()
+        let plan = plan(scan, &view).ok()?;
+        let (may_skip_nodes, mut has_skipped_node) = (plan.may_skip_nodes(), false);
+        let ask = |id, request| {
+            let answer = self.ask_idle_node(id, &request, &view);
+            has_skipped_node |= answer.is_none();
+            answer
+        };
+        let page = plan.run(self.presentation(&view), ask).ok()?;
+        (may_skip_nodes || !has_skipped_node).then_some(page)
     }
 
     pub(super) async fn ordered_page(&self, scan: &Scan, view: &View) -> ApiResult<Page> {
         let mut plan = plan(scan, view)?;
         while let Some(requests) = plan.next_round() {
             let ask = async |(id, request)| (id, self.ask_node(id, request, view).await);
-            for (id, answer) in join_all(requests.into_iter().map(ask)).await {
+            let mut answers = FuturesUnordered::from_iter(requests.into_iter().map(ask));
+            while !plan.has_enough_answers()
+                && let Some((id, answer)) = answers.next().await
+            {
                 plan.add_answer(id, answer);
             }
         }
