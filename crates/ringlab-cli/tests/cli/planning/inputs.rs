@@ -155,7 +155,7 @@ fn no_algorithm_ignores_an_attribute_in_a_node_list() {
         "rendezvous",
         "jump",
         "nginx",
-        "haproxy",
+        "haproxy --haproxy-version 2.8",
         "dalli",
         "carbon_ch",
     ] {
