@@ -55,6 +55,7 @@ test('columns and format can be corrected', { tag: '@long' }, async ({ plan }) =
 test('an ambiguous file is previewed until the user settles it', { tag: '@long' }, async ({ plan }) => {
   await plan.load(file('odd.csv', 'left,right,hits\na,x,1\nb,y,2\nc,y,3\n'));
   await expect(plan.keys.getByRole('alert')).toContainText('set the key column option');
+  await expect(plan.role('combobox', 'Requests column')).not.toContainText('Auto: none');
   await plan.choose('Key column', 'right');
   await expect(plan.keys).toContainText('Using 2 keys from odd.csv');
   await expect(plan.results).toContainText(/Keys: the column "right", such as "x".*Placement: /);
@@ -86,6 +87,8 @@ test('lines that could be keys or columns offer both readings', { tag: '@long' }
 
 test('a doubtful decimal mark or space offers both readings', { tag: '@long' }, async ({ plan }) => {
   for (const [text, reading, outcome] of [
+    ['key,hits\na,60\nb,70\nTotal,9', 'It is a key', '3 rows, 139 requests'],
+    ['key,hits\na,60\nb,70\nTotal,9', 'Skip totals', '2 rows, 130 requests'],
     ['key,hits\na,1.200\nb,3.750', 'With a decimal point: 1,234.5', '2 rows, 5 requests'],
     ['key,hits\na,1.200\nb,3.750', 'With a decimal comma: 1.234,5', '2 rows, 4,950 requests'],
     ['a\na \nb', 'Keep them in the keys', 'Using 3 keys'],

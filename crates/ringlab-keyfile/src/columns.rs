@@ -224,7 +224,7 @@ impl<'a> Columns<'a> {
         for role in roles {
             columns[role as usize] = match options.column(role) {
                 Some(choice) => self.find(role, choice)?,
-                None if role == Role::Key => Some(self.only_key()?),
+                None if role == Role::Key => self.only(role, self.key_candidates())?.or(Some(0)),
                 None if self.is_named => self.by_name(role)?,
                 None => self.by_position(role, options)?,
             };
@@ -250,7 +250,7 @@ impl<'a> Columns<'a> {
         }
     }
 
-    /// Returns the columns named `key`, or else all that have values and not the standard name of an amount.
+    /// Returns the columns named `key`, or else those that have values and are not named as an amount, or else all.
     fn key_candidates(&self) -> Vec<usize> {
         let is_key = |&column: &usize| Role::Key.is_named(&self.names[column]);
         let is_amount = |column: usize| {
@@ -258,19 +258,11 @@ impl<'a> Columns<'a> {
             (is_named(Role::Requests) || is_named(Role::Bytes)) && self.could_count(column)
         };
         let is_open = |&column: &usize| self.values(column).next().is_some() && !is_amount(column);
-        match Vec::from_iter(self.free().filter(is_key)) {
-            named if named.is_empty() => self.free().filter(is_open).collect(),
-            named => named,
-        }
-    }
-
-    fn only_key(&self) -> Result<usize, ReadError> {
-        match self.key_candidates()[..] {
-            [only] => Ok(only),
-            [] if self.free().count() <= 1 => Ok(self.free().next().unwrap_or(0)),
-            [] => Err(self.ambiguous(Role::Key, self.free())),
-            ref several => Err(self.ambiguous(Role::Key, several.iter().copied())),
-        }
+        let tests: [&dyn Fn(&usize) -> bool; 3] = [&is_key, &is_open, &|_| true];
+        let mut found = tests
+            .iter()
+            .map(|test| Vec::from_iter(self.free().filter(test)));
+        found.find(|all| !all.is_empty()).unwrap_or_default()
     }
 
     fn by_name(&self, role: Role) -> Result<Option<usize>, ReadError> {
@@ -280,10 +272,8 @@ impl<'a> Columns<'a> {
             let has_unit = role == Role::Bytes && names::unit(name).is_some();
             (role.is_mentioned(name) || has_unit) && self.is_numeric(column)
         };
-        match Vec::from_iter(self.free().filter(fits)) {
-            several if exact.is_none() && several.len() > 1 => Err(self.ambiguous(role, several)),
-            others => Ok(exact.or(others.first().copied())),
-        }
+        let all = exact.map_or_else(|| self.free().filter(fits).collect(), |it| vec![it]);
+        self.only(role, all)
     }
 
     /// Returns the choices of column that could settle `error`.
@@ -426,14 +416,13 @@ impl<'a> Columns<'a> {
         names.collect::<Vec<_>>().join(", ")
     }
 
-    fn ambiguous(&self, role: Role, columns: impl IntoIterator<Item = usize>) -> ReadError {
-        needs(
-            role.option(),
-            format!(
-                "the {} could be in any of {}",
-                role.noun(),
-                self.list(columns)
-            ),
-        )
+    /// Returns the only one of `columns`, or asks which of several has `role`.
+    fn only(&self, role: Role, columns: Vec<usize>) -> Result<Option<usize>, ReadError> {
+        if columns.len() <= 1 {
+            return Ok(columns.first().copied());
+        }
+        let (noun, names) = (role.noun(), self.list(columns));
+        let message = format!("the {noun} could be in any of {names}");
+        Err(needs(role.option(), message))
     }
 }

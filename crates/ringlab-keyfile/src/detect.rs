@@ -10,6 +10,7 @@ use serde::de::IgnoredAny;
 use super::columns::header;
 use super::number::is_number;
 use super::options::needs;
+use super::report::excerpt;
 use super::split::{json, kafka, logs, redis, text};
 use super::{Options, ReadError, Report, Role, Syntax, noise};
 
@@ -80,8 +81,7 @@ pub(super) fn body<'a>(
         .find_map(|line| declared_separator(line));
     let syntax = match options.format.or(declared) {
         Some(syntax) => syntax,
-        None => syntax(from(start), &sample, options)
-            .inspect_err(|error| report.answers = answers(error, &sample))?,
+        None => only(&syntaxes(from(start), &sample, options)?, &sample, report)?,
     };
     if !is_literal && options.header != Some(false) {
         start += header_index(&lines[start..], syntax, options).unwrap_or(0);
@@ -102,6 +102,13 @@ pub(super) fn body<'a>(
             "Each record has one field, which is taken as its key. If that is its value, dump the \
              topic again with print.key=true.",
         );
+    }
+    if syntax == Syntax::Lines
+        && (options.format, options.header) == (None, None)
+        && let Some(first) = sample.first().filter(|line| header::is_words(line))
+    {
+        let first = excerpt(first.as_bytes());
+        report.note(format!("The first line, {first:?}, is read as a key. If it is a heading, set the header option."));
     }
     report.format = Some(syntax);
     Ok(Body {
@@ -142,17 +149,17 @@ fn declared_separator(line: &[u8]) -> Option<Syntax> {
         .find(|syntax| syntax.delimiter() == Some(*separator))
 }
 
-fn syntax(head: &[u8], lines: &[&str], options: &Options) -> Result<Syntax, ReadError> {
-    if lines.is_empty() {
-        return Ok(Syntax::Lines);
-    }
+/// Returns the formats in which the lines could be.
+fn syntaxes(head: &[u8], lines: &[&str], options: &Options) -> Result<Vec<Syntax>, ReadError> {
     let layout = kafka::Layout::of(head);
-    if layout.is_evident() && layout.has_tabs() {
-        return Ok(Syntax::KafkaConsole);
+    if lines.is_empty() {
+        return Ok(vec![Syntax::Lines]);
+    } else if layout.is_evident() && (layout.has_tabs() || options.has_records()) {
+        return Ok(vec![Syntax::KafkaConsole]);
     } else if options.has_records()
-        && let Some(syntax) = records::syntax(head, lines, options)?
+        && let Some(syntaxes) = records::syntaxes(head, lines, options)
     {
-        return Ok(syntax);
+        return Ok(syntaxes);
     } else if *options.kind() == KeyKind::Metric && mostly(lines, |line| line.ends_with(".wsp")) {
         if !mostly(lines, |line| text::metric(line.as_bytes()).is_some()) {
             return Err(ReadError::Invalid(
@@ -161,30 +168,33 @@ fn syntax(head: &[u8], lines: &[&str], options: &Options) -> Result<Syntax, Read
                     .into(),
             ));
         }
-        return Ok(Syntax::Whisper);
+        return Ok(vec![Syntax::Whisper]);
     }
-    if let Some(syntax) = json_syntax(head, lines).or(tool_syntax(head, lines)?) {
-        return Ok(syntax);
-    }
-    let headers = DELIMITED
-        .into_iter()
-        .filter_map(|syntax| Some((header_index(lines, syntax, options)?, syntax)));
-    if let Some((_, syntax)) = headers.min_by_key(|&(index, _)| index) {
-        return Ok(syntax);
-    }
+    let evident = json_syntax(head, lines).or(tool_syntax(head, lines)?);
     let is_string = |line: &&str| serde_json::from_str::<String>(line).is_ok();
-    if is_header(lines, Syntax::Spaces, options) {
-        Ok(Syntax::Spaces)
-    } else if has_heading(lines, options) == Some(false) && lines.iter().all(is_string) {
-        Ok(Syntax::JsonLines)
-    } else {
-        without_header(lines, options)
-    }
+    Ok(match evident.or_else(|| with_header(lines, options)) {
+        Some(syntax) => vec![syntax],
+        None if has_heading(lines, options) == Some(false) && lines.iter().all(is_string) => {
+            vec![Syntax::JsonLines]
+        }
+        None => without_header(lines, options),
+    })
 }
 
-/// Tells a list of keys from a table without an evident header. Only an option or tabs decide that
-/// lines are split.
-fn without_header(lines: &[&str], options: &Options) -> Result<Syntax, ReadError> {
+/// Returns the format of a table that has an evident header.
+fn with_header(lines: &[&str], options: &Options) -> Option<Syntax> {
+    let index = |syntax| Some((header_index(lines, syntax, options)?, syntax));
+    let first = DELIMITED
+        .into_iter()
+        .filter_map(index)
+        .min_by_key(|it| it.0);
+    let spaces = || is_header(lines, Syntax::Spaces, options).then_some(Syntax::Spaces);
+    first.map(|(_, syntax)| syntax).or_else(spaces)
+}
+
+/// Tells a list of keys from a table without an evident header. Only an option or tabs rule out that
+/// each line is a key.
+fn without_header(lines: &[&str], options: &Options) -> Vec<Syntax> {
     let key_column = options.key_column.as_deref();
     let heading = options.header.or_else(|| has_heading(lines, options));
     let splits = |syntax: &Syntax| {
@@ -192,30 +202,27 @@ fn without_header(lines: &[&str], options: &Options) -> Result<Syntax, ReadError
             && (mostly(lines, |line| fields(line, *syntax).len() > 1)
                 || some_have_counts(lines, *syntax))
     };
-    let has_numbers = |&syntax: &Syntax| {
-        lines
-            .iter()
-            .flat_map(|it| fields(it, syntax))
-            .any(is_number)
-    };
-    let delimited = DELIMITED.into_iter().filter(splits);
-    let split = delimited.min_by_key(|syntax| !has_numbers(syntax));
-    let split = split.or(Some(Syntax::Spaces).filter(splits));
+    let mut split = Vec::from_iter(DELIMITED.into_iter().filter(splits));
+    split.extend(Some(Syntax::Spaces).filter(|it| split.is_empty() && splits(it)));
     let has_columns =
         heading == Some(true) || options.requests_column.is_some() || key_column.is_some();
-    match split {
-        _ if key_column == Some("line") && heading != Some(true) => Ok(Syntax::Lines),
-        Some(Syntax::Tsv) if mostly(lines, |line| line.contains('\t')) => Ok(Syntax::Tsv),
-        Some(syntax) if has_columns => Ok(syntax),
+    let is_quoted = |line: &&str| line.starts_with('"') && line.ends_with('"');
+    match split[..] {
+        _ if key_column == Some("line") && heading != Some(true) => vec![Syntax::Lines],
+        [Syntax::Tsv, ..] if mostly(lines, |line| line.contains('\t')) => vec![Syntax::Tsv],
+        [_, ..] if has_columns => split,
         // Quotes around the lines show that their spaces separate nothing.
-        Some(syntax) if syntax != Syntax::Spaces || !lines[0].starts_with('"') => {
-            Err(ambiguous(syntax))
+        [syntax, ..] if syntax != Syntax::Spaces || !lines[0].starts_with('"') => {
+            [vec![Syntax::Lines], split].concat()
         }
         // The quotes of a Kafka key are part of it.
         _ if heading != Some(false) || lines[0].starts_with('"') && !options.has_records() => {
-            Ok(Syntax::Csv)
+            vec![Syntax::Csv]
         }
-        _ => Ok(Syntax::Lines),
+        _ if lines.iter().any(is_quoted) && !options.has_records() => {
+            vec![Syntax::Lines, Syntax::Csv]
+        }
+        _ => vec![Syntax::Lines],
     }
 }
 
@@ -398,23 +405,22 @@ fn filled(line: &str, syntax: Syntax) -> usize {
     fields.iter().filter(|field| !field.is_empty()).count()
 }
 
-fn ambiguous(syntax: Syntax) -> ReadError {
-    needs(
-        "format",
-        format!("the lines could be whole keys (format lines) or columns (format {syntax})"),
-    )
-}
-
-/// Returns the options that could settle `error`, if it is [`ambiguous`].
-fn answers(error: &ReadError, lines: &[&str]) -> Vec<Vec<(&'static str, String)>> {
-    let Some(&syntax) = Syntax::ALL.iter().find(|&&it| *error == ambiguous(it)) else {
-        return Vec::new();
+/// Returns the only one of `syntaxes`, or asks which it is.
+fn only(syntaxes: &[Syntax], lines: &[&str], report: &mut Report) -> Result<Syntax, ReadError> {
+    if let &[syntax] = syntaxes {
+        return Ok(syntax);
+    }
+    let answer = |syntax: &Syntax| vec![("format", syntax.to_string())];
+    report.answers = syntaxes.iter().map(answer).collect();
+    if header::is_words(lines[0]) && filled(lines[0], syntaxes[1]) == 1 {
+        report.answers.push(vec![("header", true.to_string())]);
+    }
+    let describe = |syntax: &Syntax| match syntax {
+        Syntax::Lines => "whole keys (format lines)".to_owned(),
+        _ => format!("columns (format {syntax})"),
     };
-    let format = |syntax: Syntax| vec![("format", syntax.to_string())];
-    let heading = header::is_words(lines[0]) && filled(lines[0], syntax) == 1;
-    let heading = heading.then(|| vec![("header", true.to_string())]);
-    let formats = [Syntax::Lines, syntax].map(format);
-    formats.into_iter().chain(heading).collect()
+    let all = Vec::from_iter(syntaxes.iter().map(describe)).join(" or ");
+    Err(needs("format", format!("the lines could be {all}")))
 }
 
 fn mostly(lines: &[&str], test: impl Fn(&str) -> bool) -> bool {

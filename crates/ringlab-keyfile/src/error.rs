@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 pub const BAD_ROWS_KEPT_MAX: usize = 100;
 
 /// A rejected row.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[error("line {line}: {reason}")]
 pub struct BadRow {
     /// The line on which the row starts, counting from 1.
     pub line: u64,
@@ -18,44 +19,54 @@ pub struct BadRow {
 }
 
 /// The reason a row was rejected.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[non_exhaustive]
 pub enum BadRowReason {
     /// The key cannot be stored.
+    #[error(transparent)]
     Key(KeyError),
     /// The row ends before the key column.
+    #[error("the row has no key")]
     NoKey,
     /// The request count is not a whole number or is too large.
+    #[error("requests {text:?}: a whole number is expected, at most {LOAD_MAX}")]
     Requests {
         /// The start of the invalid field.
         text: String,
     },
     /// The size is not a whole number or is too large.
+    #[error("bytes {text:?}: a whole number is expected, at most {LOAD_MAX}")]
     Bytes {
         /// The start of the invalid field.
         text: String,
     },
     /// The row has more columns than the table.
+    #[error("more than {most} columns")]
     TooManyColumns {
         /// The maximum number of columns.
         most: u64,
     },
     /// The row exceeds the length limit.
+    #[error("longer than {limit} bytes")]
     TooLong {
         /// The limit in bytes.
         limit: u64,
     },
     /// A quote is not closed on this line or soon after. The following lines are parsed as separate
     /// rows.
+    #[error("a quote opens and is not closed")]
     UnfinishedQuote,
     /// The key contains a NUL byte.
+    #[error("has a zero byte")]
     ZeroByte,
     /// The row is not UTF-8, and its format cannot hold other bytes.
+    #[error("\"{text}\" is not UTF-8")]
     NotUtf8 {
         /// The bytes around the first invalid one, escaped.
         text: String,
     },
     /// The line is not a valid JSON row.
+    #[error("{text}{}", if *.column > 0 { format!(" at column {column}") } else { String::new() })]
     Json {
         /// The column of the error, counting from 1, or 0 if it applies to the whole line.
         column: u64,
@@ -116,37 +127,6 @@ pub enum ImportError {
         /// The first rejected row.
         first: BadRow,
     },
-}
-
-impl fmt::Display for BadRowReason {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Key(reason) => reason.fmt(f),
-            Self::NoKey => write!(f, "the row has no key"),
-            Self::Requests { text } => fmt_invalid_number(f, "requests", text),
-            Self::Bytes { text } => fmt_invalid_number(f, "bytes", text),
-            Self::TooManyColumns { most } => write!(f, "more than {most} columns"),
-            Self::TooLong { limit } => write!(f, "longer than {limit} bytes"),
-            Self::UnfinishedQuote => write!(f, "a quote opens and is not closed"),
-            Self::ZeroByte => write!(f, "has a zero byte"),
-            Self::NotUtf8 { text } => write!(f, "\"{text}\" is not UTF-8"),
-            Self::Json { column: 0, text } => write!(f, "{text}"),
-            Self::Json { column, text } => write!(f, "{text} at column {column}"),
-        }
-    }
-}
-
-fn fmt_invalid_number(f: &mut fmt::Formatter<'_>, column: &str, text: &str) -> fmt::Result {
-    write!(
-        f,
-        "{column} {text:?}: a whole number is expected, at most {LOAD_MAX}"
-    )
-}
-
-impl fmt::Display for BadRow {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}: {}", self.line, self.reason)
-    }
 }
 
 fn fmt_every_row_bad(rows: &u64, first: &BadRow, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -1,6 +1,6 @@
 //! Streams the rows of a key file: decode, detect the format, map the columns, read the rows.
 //!
-//! The first 64 KiB decide how the file is read, and the [`Report`] says how that was. If they allow
+//! The first 200 rows, or 64 KiB, decide how the file is read, and the [`Report`] says how that was. If they allow
 //! several readings, the reader fails, and [lists](Reader::readings) the options of each. Memory is
 //! bounded, and the result does not depend on how the input is chunked.
 //! `docs/reference/topologies.md` lists the formats and the rules.

@@ -5,30 +5,11 @@ use ringlab_core::keyspace::LOAD_MAX;
 /// Marks that can only separate thousands. The last is a no-break space that is not UTF-8.
 const SEPARATORS: [char; 7] = [' ', '\'', '’', '\u{a0}', '\u{2009}', '\u{202f}', '\u{fffd}'];
 
-/// What spreadsheets, databases and people write in place of a number that they lack.
-const PLACEHOLDERS: [&str; 17] = [
-    "n/a",
-    "#n/a",
-    "n.a.",
-    "na",
-    "<na>",
-    "nan",
-    "null",
-    r"\n",
-    "nil",
-    "none",
-    "unknown",
-    "undefined",
-    "?",
-    "-",
-    "--",
-    "–",
-    "—",
-];
-
+/// Returns whether `field` is how a spreadsheet, a database or a language writes a missing value.
 pub(super) fn is_placeholder(field: &[u8]) -> bool {
-    let is_same = |word: &&str| word.as_bytes().eq_ignore_ascii_case(field);
-    PLACEHOLDERS.iter().any(is_same)
+    let mut all =
+        r"n/a #n/a n.a. na <na> nan null \n nil none unknown undefined ? - -- – —".split(' ');
+    all.any(|word| word.as_bytes().eq_ignore_ascii_case(field))
 }
 
 /// Parses a whole number, multiplied by `unit`.
@@ -55,12 +36,11 @@ pub(super) fn parse(field: &[u8], decimal: Option<char>, unit: u64) -> Option<u6
         let number = plain.parse::<f64>().ok()? * unit as f64;
         (may_round || number.fract() == 0.0).then_some(number.round() as u64)
     };
-    let number = match (text.parse::<u64>(), decimal) {
-        (Ok(whole), _) => whole.checked_mul(unit),
-        (_, Some(mark)) => with_mark(mark),
+    let number = match decimal {
+        Some(mark) => with_mark(mark),
         // A size such as 1.250 MB is usually a fraction.
-        _ if unit > 1 => with_mark('.').or_else(|| with_mark(',')),
-        _ => with_mark('.').max(with_mark(',')),
+        None if unit > 1 => with_mark('.').or_else(|| with_mark(',')),
+        None => with_mark('.').max(with_mark(',')),
     };
     number.filter(|&number| number <= LOAD_MAX)
 }

@@ -36,8 +36,8 @@ pub struct Options {
     /// Whether spaces around a key are removed. Without it, they are an error in a list or a table,
     /// unless the format is given as [`Syntax::Lines`] or most rows are padded.
     pub trim_keys: Option<bool>,
-    /// Reads a row such as `Total` as a key.
-    pub keep_totals: bool,
+    /// Whether a row that could be a total is a key. Without it, only an evident total is skipped.
+    pub keep_totals: Option<bool>,
     /// Takes keys such as `1.23E+11` or `1001.0` as they are. Otherwise they are an error, unless the
     /// format is given as [`Syntax::Lines`].
     pub keep_floats: bool,

@@ -76,7 +76,7 @@ impl Text {
 fn answers(error: &ReadError, report: &Report) -> Vec<Vec<(&'static str, String)>> {
     let (option, values): (_, &[&str]) = match *error {
         ReadError::Option { option, .. } => match option {
-            "header" | "trimKeys" => (option, &["true", "false"]),
+            "header" | "trimKeys" | "keepTotals" => (option, &["true", "false"]),
             "decimal" => (option, &[".", ","]),
             "encoding" => (option, &["utf-8", "windows-1252"]),
             "keepFloats" => (option, &["true"]),
@@ -101,6 +101,7 @@ impl Options {
             "bytesColumn" => self.bytes_column = text,
             "decimal" => self.decimal = value.parse().ok(),
             "trimKeys" => self.trim_keys = value.parse().ok(),
+            "keepTotals" => self.keep_totals = value.parse().ok(),
             "keepFloats" => self.keep_floats = true,
             _ => unreachable!("no question is about {name}"),
         }

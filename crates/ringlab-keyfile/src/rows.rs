@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use ringlab_core::keyspace::{KEY_BYTES_MAX, KeyError};
 use ringlab_plan::internal::format::quoted;
 
-use super::columns::{Mapping, composite, floats};
+use super::columns::{Mapping, composite, floats, header};
 use super::options::needs;
 use super::report::excerpt;
 use super::split::{Fields, Record, kafka, logs};
@@ -13,19 +13,8 @@ use super::{Options, ReadError, Report, Sink, Syntax, charset, noise, number};
 use crate::error::BAD_ROWS_KEPT_MAX;
 use crate::{BadRow, BadRowReason, ImportError};
 
-/// The labels of a spreadsheet's total row.
-const TOTALS: [&str; 10] = [
-    "total",
-    "totals",
-    "grand total",
-    "subtotal",
-    "sum",
-    "summe",
-    "gesamt",
-    "gesamtergebnis",
-    "total général",
-    "total general",
-];
+/// A smaller amount often equals the sum of those above it by chance, as in 1, 2, 3.
+const TELLING_SUM_MIN: u64 = 100;
 
 pub(super) struct Rows {
     mapping: Mapping,
@@ -86,7 +75,7 @@ impl Rows {
             return Ok(());
         }
         let outcome = match record.and_then(|fields| self.parse(&fields)) {
-            Ok(row) if self.is_total(&row, report) => {
+            Ok(row) if self.is_total(&row, line, report)? => {
                 report.skip(line, &row.key, "a total");
                 return Ok(());
             }
@@ -232,18 +221,28 @@ impl Rows {
         is_alone(noise::is_footer) || (may_repeat && names.eq(header.iter().map(String::as_bytes)))
     }
 
-    /// `total` can be a real key, so in lower case it must also add up.
-    fn is_total(&self, row: &Row<'_>, report: &Report) -> bool {
+    /// A total has that label and repeats the sum of the rows above it. With only one of these signs,
+    /// a row could as well hold a key.
+    fn is_total(&self, row: &Row<'_>, line: u64, report: &Report) -> Result<bool, ReadError> {
         let label = row.key.strip_suffix(b":").unwrap_or(&row.key).trim_ascii();
-        let is_label = TOTALS
-            .iter()
-            .any(|total| total.as_bytes().eq_ignore_ascii_case(label));
-        let adds_up = report.rows > 1
-            && (row.requests == Some(self.sums[0]) || row.bytes == Some(self.sums[1]));
-        let is_heading = is_label && label[0].is_ascii_uppercase() && self.mapping.header.len() > 1;
-        !self.options.keep_totals
-            && self.mapping.syntax != Syntax::KafkaConsole
-            && (is_heading || (adds_up && (is_label || matches!(label, b"" | b"NULL"))))
+        let (start, end) = label.split_at(label.len().saturating_sub("total".len()));
+        let is_labelled =
+            end.eq_ignore_ascii_case(b"total") && matches!(start, b"" | b"Sub" | [.., b' ']);
+        let mut amounts = [row.requests, row.bytes].into_iter().zip(self.sums);
+        let sum = amounts.find(|&(amount, sum)| amount == Some(sum) && report.rows > 1);
+        let is_doubtful = match sum {
+            _ if self.options.keep_totals == Some(true) => false,
+            _ if self.mapping.syntax == Syntax::KafkaConsole => false,
+            Some(_) if is_labelled || matches!(label, b"" | b"NULL") => return Ok(true),
+            Some((_, ..TELLING_SUM_MIN)) => false,
+            Some(_) => str::from_utf8(label).is_ok_and(header::is_words),
+            None => is_labelled && label[0].is_ascii_uppercase() && self.mapping.header.len() > 1,
+        };
+        if is_doubtful && self.options.keep_totals.is_none() {
+            let message = format!("line {line}: {} could be a total or a key", quoted(label));
+            return Err(needs("keepTotals", message));
+        }
+        Ok(is_doubtful)
     }
 
     fn parse<'a>(&self, fields: &Fields<'a>) -> Result<Row<'a>, BadRowReason> {

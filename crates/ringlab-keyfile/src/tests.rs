@@ -27,7 +27,7 @@ const EXAMPLES: &[(&[u8], &str, [u64; 3])] = &[
     (example!("mysql-table.txt"), "user:1001", [6, 17_624, 0]),
     (example!("mysql-batch.tsv"), "user:1001", [6, 17_624, 0]),
     (example!("cqlsh-table.txt"), "user:1001", [6, 17_624, 0]),
-    (example!("header-other-count.csv"), "user:1001", [6, 17_624, 0]),
+    (example!("header-other-count.csv"), "user:1001", [6, 6, 0]),
     (example!("space-after-comma.csv"), "user:1001", [6, 17_624, 0]),
     (example!("json-array-one-line.json"), "user:1001", [6, 6, 0]),
     (example!("jsonl-other-count.jsonl"), "user:1001", [6, 17_624, 0]),
@@ -147,7 +147,7 @@ fn reads_counts_in_other_shapes() {
         &[
             "Hot keys\nExported,2026-01-02\n\nKey,Request Count\na:1,\"1,200\"\nb:2,35\nTotal,\"1,235\"\n",
             "sep=\t\nkey\thits\na:1\t1\u{202f}200\nb:2\t35\n",
-            "Schlüssel;Hits;\na:1;1.200,00;\nb:2;35;\nSumme;1.235;\n",
+            "Schlüssel;Hits;\na:1;1.200,00;\nb:2;35;\n;1.235;\n",
             "key,hitCount\na:1,1200\nb:2,35.0\n",
             "# hits,key\n1200,a:1\n35,b:2\n",
             "key,hits\na:1,1200\nkey,hits\nb:2,35\n",
@@ -248,6 +248,8 @@ fn an_ambiguous_file_lists_its_readings() {
         ("5\tu:1\n9\tu:2", &["1: 5, 9", "2: u:1 (5 requests), u:2 (9 requests)"]),
         ("u:1\nu:2 500\nu:3", &["lines: u:1, u:2 500, u:3", "spaces 1: u:1, u:2 (500 requests), u:3", "spaces 2: 500"]),
         ("cache_key\nu:1\nu:2", &["true: u:1, u:2", "false: cache_key, u:1, u:2"]),
+        ("a:1\n\"b, c\"\nd:1", &["lines: a:1, 'b, c', d:1", "csv: a:1, b, c, d:1"]),
+        ("cache-key\nu1\nu2", &["true: u1, u2", "false: cache-key, u1, u2"]),
         ("name\nAnn\nBo", &["true: Ann, Bo", "false: name, Ann, Bo"]),
         ("key,hits\na,1.200\nb,3.750", &[".: a, b (4 requests)", ",: a (1,200 requests), b (3,750 requests)"]),
         ("key,Requests per second\na,150.00\nb,37.50", &[".: a (150 requests), b (38 requests)"]),
@@ -271,6 +273,53 @@ fn an_ambiguous_file_lists_its_readings() {
         let all = readings(file, "{}");
         assert!(all.iter().any(|it| it == reading), "{all:#?}");
     }
+}
+
+#[test]
+fn lines_that_two_delimiters_split_are_asked_about() {
+    assert_eq!(
+        readings(b"a;x,5\nb;y,6\n", r#"{"keyColumn":"1"}"#),
+        [
+            "semicolon-csv true: b",
+            "semicolon-csv false: a, b",
+            "csv: a;x (5 requests), b;y (6 requests)"
+        ]
+    );
+}
+
+#[test]
+fn a_first_line_that_looks_like_the_others_is_shown() {
+    let notes = |file: &[u8], options| read(file, options).unwrap().1.notes.concat();
+    let cities = b"City\nRome\nOslo\n";
+    assert!(notes(cities, "{}").contains(r#""City", is read as a key"#));
+    assert_eq!(outcome(cities, r#"{"header":true}"#), "Rome=1 Oslo=1");
+    assert_eq!(notes(cities, r#"{"header":false}"#), "");
+    assert_eq!(notes(b"u:1\nu:2\nu:3\n", "{}"), "");
+}
+
+#[test]
+fn only_an_evident_total_is_skipped_unasked() {
+    let table = |last: &str| format!("key,hits\na,60\nb,70\n{last}\n");
+    for total in ["Total,130", "Grand total:,130", ",130"] {
+        assert_eq!(outcome(table(total).as_bytes(), "{}"), "a=60 b=70");
+    }
+    for doubtful in ["Total,9", "Subtotal,9", "Summe,130"] {
+        let outcome = |options| outcome(table(doubtful).as_bytes(), options);
+        assert_eq!(outcome("{}"), "needs keepTotals");
+        assert_eq!(outcome(r#"{"keepTotals":false}"#), "a=60 b=70");
+        let kept = format!("a=60 b=70 {}", doubtful.replace(',', "="));
+        assert_eq!(outcome(r#"{"keepTotals":true}"#), kept);
+    }
+    for key in [
+        "total,9",
+        "Sum,9",
+        "Total Recall,9",
+        "CartTotal,9",
+        "user:3,130",
+    ] {
+        assert!(outcome(table(key).as_bytes(), "{}").ends_with(&key.replace(',', "=")));
+    }
+    assert_all_read_as("a=1 b=2 c=3", &["key,hits\na,1\nb,2\nc,3\n"]);
 }
 
 #[test]

@@ -97,7 +97,7 @@ pub(crate) fn read_error(cause: &ReadError, readings: &[Reading]) -> JsValue {
             .settings
             .iter()
             .map(|(option, value)| match *option {
-                "header" | "trimKeys" | "keepFloats" => format!("{option}: {value}"),
+                "header" | "trimKeys" | "keepTotals" | "keepFloats" => format!("{option}: {value}"),
                 _ => format!("{option}: {value:?}"),
             });
         let settings = Vec::from_iter(settings).join(", ");

@@ -70,6 +70,9 @@ pub(super) struct KeyArgs {
     /// Read a row such as "Total" as a key
     #[arg(long)]
     keep_totals: bool,
+    /// Skip every row that could be a total
+    #[arg(long, conflicts_with = "keep_totals")]
+    skip_totals: bool,
     /// Take keys such as 1.23E+11 or 1001.0 as they are
     #[arg(long)]
     keep_floats: bool,
@@ -119,6 +122,7 @@ impl KeyArgs {
             ("--decimal", self.decimal.is_some()),
             ("--trim-keys", self.trim_keys.is_some()),
             ("--keep-totals", self.keep_totals),
+            ("--skip-totals", self.skip_totals),
             ("--keep-floats", self.keep_floats),
             ("--allow-bad-rows", self.allow_bad_rows),
         ];
@@ -144,7 +148,7 @@ impl KeyArgs {
         options.bytes_column = self.bytes_column.clone();
         options.decimal = self.decimal;
         options.trim_keys = self.trim_keys;
-        options.keep_totals = self.keep_totals;
+        options.keep_totals = (self.keep_totals || self.skip_totals).then_some(self.keep_totals);
         options.keep_floats = self.keep_floats;
         options
     }

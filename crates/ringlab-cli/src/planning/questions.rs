@@ -14,7 +14,7 @@ use serde_json::json;
 use crate::output::Output;
 
 /// The flags that answer a question, each with a placeholder for its value if it takes one.
-const FLAGS: [(&str, &str); 17] = [
+const FLAGS: [(&str, &str); 18] = [
     ("--pool", "NAME"),
     ("--topic", "NAME"),
     ("--replicas", "COUNT"),
@@ -31,6 +31,7 @@ const FLAGS: [(&str, &str); 17] = [
     ("--bytes-column", "COLUMN"),
     ("--decimal", "MARK"),
     ("--trim-keys", "YES_OR_NO"),
+    ("--keep-totals", ""),
     ("--keep-floats", ""),
 ];
 
@@ -70,7 +71,8 @@ impl Questions {
         let choice = |reading: &Reading| {
             let settings = reading.settings.iter().map(|(option, value)| {
                 let value = match (*option, value.as_str()) {
-                    ("keepFloats", _) => "",
+                    ("keepTotals", "false") => return ("--skip-totals".to_owned(), String::new()),
+                    ("keepFloats" | "keepTotals", _) => "",
                     ("header" | "trimKeys", "true") => "yes",
                     ("header" | "trimKeys", _) => "no",
                     (_, value) => value,

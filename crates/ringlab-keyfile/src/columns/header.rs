@@ -34,19 +34,18 @@ pub(crate) fn is_header(rows: &[Vec<impl AsRef<str>>], options: &Options) -> Opt
     }
 }
 
-/// In a list, only `name`, `id` or a line that is unlike all the `others` could be a heading.
+/// In a list, only `name`, `id` or a line that is unlike all the `others` is asked about.
 fn is_heading(first: &str, others: &[&str]) -> Option<bool> {
-    let shape = |text: &str| (text.starts_with(char::is_uppercase), text.contains('_'));
-    let is_unlike = |other: &&str| !is_words(other) || shape(other) != shape(first);
-    let is_usual = first.eq_ignore_ascii_case("name") || first.eq_ignore_ascii_case("id");
-    if others.len() < 2 {
+    let is_symbol = |it: char| !it.is_alphanumeric() && it != ' ';
+    let has = |text: &str| [text.contains(char::is_numeric), text.contains(is_symbol)];
+    let shape = |text: &str| (text.starts_with(char::is_uppercase), has(text));
+    if others.len() < 2 || first.contains(char::is_numeric) {
         Some(false)
-    } else if others.iter().all(|other| is_value(other)) && !first.contains(char::is_numeric) {
+    } else if others.iter().all(|other| is_value(other)) {
         Some(true)
-    } else if is_usual || is_words(first) && others.iter().all(is_unlike) {
-        None
     } else {
-        Some(false)
+        let is_usual = first.eq_ignore_ascii_case("name") || first.eq_ignore_ascii_case("id");
+        (!is_usual && others.iter().any(|other| shape(other) == shape(first))).then_some(false)
     }
 }
 

@@ -8,8 +8,6 @@ pub(crate) const STANDARD_NAMES: [&[&str]; 3] = [
     &["requests", "count", "downloads", "hits"],
     &["bytes", "size", "memory"],
 ];
-/// Other words for a count of requests.
-const COUNTS: [&str; 6] = ["reqs", "calls", "reads", "views", "visits", "qps"];
 
 impl Role {
     /// Returns whether `name` is one of this role's standard names.
@@ -20,10 +18,7 @@ impl Role {
 
     /// Returns whether `name` includes a standard name, as `doc_count` does.
     pub(super) fn is_mentioned(self, name: &str) -> bool {
-        let is_count = |word: &str| self == Self::Requests && COUNTS.contains(&word);
-        words(name)
-            .iter()
-            .any(|word| self.is_named(word) || is_count(word.as_str()))
+        words(name).iter().any(|word| self.is_named(word))
     }
 }
 

@@ -3,53 +3,38 @@
 
 use serde::de::IgnoredAny;
 
-use super::{
-    DELIMITED, ambiguous, fields, header_index, is_header, json_syntax, mostly, tool_syntax,
-    without_header,
-};
+use super::{fields, is_header, json_syntax, mostly, tool_syntax, with_header, without_header};
 use crate::number::is_number;
 use crate::split::kafka::Layout;
-use crate::{Options, ReadError, Syntax};
+use crate::{Options, Syntax};
 
 /// Returns `None` to leave a table or a JSON document to the general rules.
-pub(super) fn syntax(
-    head: &[u8],
-    lines: &[&str],
-    options: &Options,
-) -> Result<Option<Syntax>, ReadError> {
-    let (first, layout) = (lines[0], Layout::of(head));
-    let is_json = json_syntax(head, lines).is_some();
-    let has_header = |syntax| is_header(lines, syntax, options);
-    let has_titled_header = |syntax| header_index(lines, syntax, options).is_some();
+pub(super) fn syntaxes(head: &[u8], lines: &[&str], options: &Options) -> Option<Vec<Syntax>> {
+    let (first, is_json) = (lines[0], json_syntax(head, lines).is_some());
     // The console consumer prints no counts, so two columns of them make a table.
     let has_counts = |line: &str| match fields(line, Syntax::Tsv)[..] {
         [_, one, other] => is_number(one) && is_number(other),
         _ => false,
     };
-    if layout.is_evident() {
-        Ok(Some(Syntax::KafkaConsole))
-    } else if options.header == Some(true) {
-        Ok(None)
+    if options.header == Some(true) {
+        None
     } else if first.contains('\t') || mostly(lines, |line| line.contains('\t')) {
-        let is_table = !is_json && has_header(Syntax::Tsv) || mostly(lines, has_counts);
-        Ok((!is_table).then_some(Syntax::KafkaConsole))
+        let has_header = !is_json && is_header(lines, Syntax::Tsv, options);
+        (!has_header && !mostly(lines, has_counts)).then(|| vec![Syntax::KafkaConsole])
     } else if options.key_column.as_deref() == Some("line") {
-        Ok(Some(Syntax::Lines))
-    } else if layout.precedes_json {
-        Err(ambiguous(Syntax::KafkaConsole))
+        Some(vec![Syntax::Lines])
+    } else if Layout::of(head).precedes_json {
+        Some(vec![Syntax::Lines, Syntax::KafkaConsole])
     } else if is_json {
         let is_value = serde_json::from_str::<IgnoredAny>(first).is_ok();
         let is_document = !is_value || lines.len() == 1 && first.starts_with('[');
-        let is_settled = is_document || options.key_column.is_some();
-        is_settled
-            .then_some(None)
-            .ok_or(ambiguous(Syntax::JsonLines))
-    } else if DELIMITED.into_iter().any(has_titled_header)
-        || has_header(Syntax::Spaces)
-        || tool_syntax(head, lines).is_ok_and(|it| it.is_some_and(|it| it != Syntax::RedisCli))
-    {
-        Ok(None)
+        (!is_document && options.key_column.is_none())
+            .then(|| vec![Syntax::Lines, Syntax::JsonLines])
     } else {
-        without_header(lines, options).map(Some)
+        let tool = tool_syntax(head, lines).ok().flatten();
+        let table = tool
+            .filter(|&it| it != Syntax::RedisCli)
+            .or(with_header(lines, options));
+        table.is_none().then(|| without_header(lines, options))
     }
 }

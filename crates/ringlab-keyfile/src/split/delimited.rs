@@ -251,16 +251,12 @@ impl Table {
     }
 
     fn end_row(&mut self, line: u64, emit: &mut Emit<'_>) -> Result<(), ReadError> {
-        let fields = Fields {
-            bytes: &self.fields[..self.fields_length],
-            ends: &self.ends[..self.ends_length],
-        };
-        if fields.bytes.trim_ascii().is_empty() {
+        if self.row().bytes.trim_ascii().is_empty() {
             // Skip rows of empty fields, which spreadsheets often append.
             return Ok(());
         }
-        self.width.get_or_insert(fields.ends.len().max(COLUMNS_MIN));
-        emit(line, Ok(fields))
+        self.width.get_or_insert(self.ends_length.max(COLUMNS_MIN));
+        emit(line, Ok(self.row()))
     }
 }
 

@@ -32,16 +32,12 @@ impl Selection {
     pub(super) fn of(mapping: &Mapping, names: &[String], options: &Options) -> Self {
         Self::Roles(Role::ALL.map(|role| {
             let chosen = mapping.column(role).and_then(|column| names.get(column));
+            let is_open = chosen.is_none() || role != Role::Key;
             let standard = STANDARD_NAMES[role as usize]
                 .iter()
-                .filter(|_| role != Role::Key && options.column(role).is_none());
-            let key = (role == Role::Key).then(|| STANDARD_NAMES[0][0].to_owned());
-            chosen
-                .cloned()
-                .or(key)
-                .into_iter()
-                .chain(standard.map(ToString::to_string))
-                .collect()
+                .map(ToString::to_string);
+            let standard = standard.filter(|_| is_open && options.column(role).is_none());
+            chosen.cloned().into_iter().chain(standard).collect()
         }))
     }
 

@@ -26,7 +26,7 @@ export interface KeyFileOptions {
   readonly decimal?: '.' | ',';
   /** Whether spaces around a key are removed. A list or table that has such a key needs this. */
   readonly trimKeys?: boolean;
-  /** Reads a row such as `Total` as a key. */
+  /** Whether a row that could be a total, such as `Total`, is a key. Without it, only an evident total is skipped. */
   readonly keepTotals?: boolean;
   /** Takes keys such as `1.23E+11` or `1001.0` as they are, instead of refusing them. */
   readonly keepFloats?: boolean;

@@ -112,10 +112,14 @@ impl Form<'_> {
         }
     }
 
+    /// Returns whether the reader got as far as giving the columns their roles.
+    fn is_settled(&self) -> bool {
+        self.report.columns.iter().any(|it| it.role.is_some())
+    }
+
     fn header(&self) -> Html {
-        let is_settled = self.report.columns.iter().any(|it| it.role.is_some());
         let found = self.report.header_line.map(|_| "yes");
-        let found = found.or(is_settled.then_some("no"));
+        let found = found.or(self.is_settled().then_some("no"));
         self.detected(
             "Header",
             |options| &mut options.header,
@@ -130,7 +134,7 @@ impl Form<'_> {
             .iter()
             .find(|column| column.role == Some(role))
             .map(|column| column.name.as_str())
-            .or((role != Role::Key).then_some("none"));
+            .or(self.is_settled().then_some("none"));
         let mut choices: Vec<_> = columns
             .iter()
             .zip(1..)
@@ -166,7 +170,7 @@ impl Form<'_> {
                 { self.detected("Format", |options| &mut options.format, self.report.format.map(Syntax::name), formats) }
                 { self.detected("Decimal mark", |options| &mut options.decimal, None, [('.', "Point: 1,234.5"), (',', "Comma: 1.234,5")]) }
                 { self.detected("Trim keys", |options| &mut options.trim_keys, None, [(true, "Yes"), (false, "No")]) }
-                { self.select("Keep totals", |options| &mut options.keep_totals, [(false, "No"), (true, "Yes, as keys")]) }
+                { self.detected("Keep totals", |options| &mut options.keep_totals, None, [(false, "No"), (true, "Yes, as keys")]) }
                 { self.select("Keep floats", |options| &mut options.keep_floats, [(false, "No"), (true, "Yes, as keys")]) }
                 <Field id={format!("{id}-encoding")} class="inline" label="Encoding" on_commit={on_encoding}
                     value={self.options.encoding.as_ref().unwrap_or(&self.report.encoding).clone()} />

@@ -37,6 +37,8 @@ pub(super) fn remedy(reading: Reading) -> Remedy {
             ("decimal", _) => "with a decimal comma: 1.234,5",
             ("trimKeys", "true") => "remove the spaces",
             ("trimKeys", _) => "keep them in the keys",
+            ("keepTotals", "true") => "it is a key",
+            ("keepTotals", _) => "skip totals",
             ("keepFloats", _) => "these are the real keys",
             (role, "none") => return Some(format!("no {}", role.trim_end_matches("Column"))),
             ("keyColumn", column) => return Some(format!("keys from column {column}")),

@@ -71,6 +71,14 @@ fn the_second_attempt_succeeds() {
 }
 
 #[test]
+fn a_doubtful_total_can_be_kept_or_skipped() {
+    let cli = workspace(&[("keys", "key,hits\na,60\nb,70\nTotal,9\n")]);
+    let (_, offered) = ask(&cli, &words("locate --nodes 3 --keys keys"), "");
+    let has_total = |command: &String| run(&cli, command).contains("\n  Total ");
+    assert_eq!(Vec::from_iter(offered.iter().map(has_total)), [true, false]);
+}
+
+#[test]
 fn a_single_choice_has_a_whole_command_for_each_answer() {
     let cli = workspace(&[("ring", RING), ("keys", "first,city\nAda,Rome\nBo,Oslo\n")]);
     for (command, answers) in [
