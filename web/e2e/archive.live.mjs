@@ -5,6 +5,11 @@ import { expect, test } from './support/server.mjs';
 import { expectAccessible, picture } from './support/test.mjs';
 
 const KEYS = 300;
+const SCREENS = [
+  [390, 664],
+  [1920, 1080],
+  [1366, 650],
+];
 const MARKUP = '<img src=x onerror=alert(1)>';
 
 async function fill(url) {
@@ -154,6 +159,89 @@ test('Enter searches for a prefix, and the rows tell long keys apart', async ({ 
   await expect(ui.field('Value')).toHaveValue(keys[0]);
 });
 
+test('a result opens in view, and text that was not saved is kept', async ({ servers, ui, page }) => {
+  const { url } = await servers.ringlab();
+  await fill(url);
+  await page.goto(`${url}/ui`);
+  for (const [width, height] of SCREENS) {
+    await page.setViewportSize({ width, height });
+    await ui.enter('Key or prefix', 'user:');
+    await ui.click('user:0');
+    await expect(ui.field('Value')).toHaveValue('value 0');
+    await expect(page.locator('.live-value').last()).toBeInViewport();
+    await ui.field('Value').fill(`draft ${width}`);
+    await ui.click('user:1');
+    await expect(ui.field('Value')).toHaveValue('value 1');
+    await expect(keyCard(ui)).toContainText(`You had not saved this text for user:0:draft ${width}`);
+    await expect(page.getByText(`draft ${width}`)).toBeInViewport();
+  }
+});
+
+test('a double click writes once', async ({ servers, ui, page }) => {
+  const { url } = await servers.ringlab();
+  const writes = [];
+  page.on('request', (request) => {
+    const isWrite = request.postData()?.includes('"put"') || request.url().endsWith('wait=0');
+    if (isWrite) writes.push(new URL(request.url()).pathname);
+  });
+  await page.goto(`${url}/ui`);
+  await ui.enter('Key or prefix', 'cart');
+  await ui.field('Value').fill('tea');
+  await ui.role('button', 'Save').dblclick();
+  await expect(keyCard(ui)).toContainText('Stored.');
+  await ui.role('button', 'Add node').dblclick();
+  await ui.role('button', 'Add a node', ui.role('dialog', 'Add a node')).dblclick();
+  await expect(health(ui)).toHaveText('All 4 nodes are up.');
+  expect(writes).toEqual(['/v1/batch', '/v1/admin/nodes']);
+});
+
+test('a failed preview changes nothing, and Escape hides no refusal', async ({ servers, ui, page }) => {
+  const { url } = await servers.ringlab();
+  await page.goto(`${url}/ui`);
+  await page.route(/dry_run/, (route) => route.abort(), { times: 1 });
+  await ui.enter('Name', 'extra');
+  await expect(page.getByRole('alert')).toContainText('Nothing has changed');
+  await expect(page.getByRole('alert')).not.toContainText('may still');
+
+  const dialog = ui.role('dialog', 'Add extra');
+  const held = Promise.withResolvers();
+  await page.route(/wait=0/, held.resolve);
+  await ui.click('Add node');
+  await ui.click('Add extra', dialog);
+  const route = await held.promise;
+  await page.keyboard.press('Escape');
+  await fetch(`${url}/v1/admin/nodes?wait=60`, { method: 'POST', body: '{"name":"extra"}' });
+  await route.continue();
+  await expect(dialog.getByRole('alert')).toContainText('extra');
+  await page.keyboard.press('Escape');
+  await expect(dialog).toBeHidden();
+});
+
+test('removing a dead node says that its only copies are lost', async ({ servers, ui, page }) => {
+  const { url, kill } = await servers.processes();
+  await fetch(`${url}/v1/admin/settings?wait=60`, { method: 'PATCH', body: '{"n":1,"r":1,"w":1}' });
+  await fill(url);
+  await page.goto(`${url}/ui`);
+  kill();
+  await expect(health(ui)).toContainText('node-3 is down');
+  await ui.click('Remove node-3');
+  await expect(page.getByText('only copy')).toBeInViewport();
+  await expect(page.getByText('other replicas')).toHaveCount(0);
+  await picture(page, 'live-only-copy');
+});
+
+test('an estimated number of keys says so', async ({ servers, ui, page }) => {
+  const { url } = await servers.ringlab('--nodes=4');
+  await page.goto(`${url}/ui`);
+  await fill(url);
+  const total = ringOf(ui).locator('.o-total');
+  await expect(total).toHaveText(String(KEYS));
+  const put = (n) => fetch(`${url}/v1/keys/more:${n}`, { method: 'PUT', body: 'x' });
+  for (let n = 0; n < 4_000; n += 100) await Promise.all(Array.from({ length: 100 }, (_, k) => put(n + k)));
+  await expect(total).toHaveText(/^≈[345],\d{3}$/);
+  await picture(page, 'live-estimate', { fullPage: true });
+});
+
 test('typed text survives signing in with another token', async ({ servers, ui, page }) => {
   const [token, reader] = ['data-0123456789abcdef', 'read-0123456789abcdef'];
   const { url } = await servers.ringlab(`--token=${token}`, `--read-token=${reader}`);
@@ -214,11 +302,17 @@ test('shows a standby, and replaces a dead node with it', async ({ servers, ui, 
   await expect(ui.role('table', 'Live nodes').getByRole('row', { name: 'node-3' })).toContainText(
     /when last seen|unknown/,
   );
+  for (const [width, height] of SCREENS) {
+    await page.setViewportSize({ width, height });
+    const overflow = () => ui.role('group', 'Live nodes').evaluate((table) => table.scrollWidth - table.clientWidth);
+    await expect.poll(overflow).toBe(0);
+  }
   await ui.click('Remove node-1');
   await expect(ui.role('dialog', 'Remove node-1')).toContainText('cannot finish until node-3');
   await page.keyboard.press('Escape');
   await ui.click('Replace node-3');
   await expect(ui.role('dialog', 'Replace node-3')).toContainText('Afterwards, each key has 3 copies.');
+  await expect(ui.role('dialog', 'Replace node-3')).toContainText(`It makes about ${KEYS} copies`);
   await ui.click('Replace node-3', ui.role('dialog', 'Replace node-3'));
   await expect
     .poll(async () => (await status(url)).nodes.map(({ id, keys }) => [id, keys]))

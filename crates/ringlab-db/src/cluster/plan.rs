@@ -84,6 +84,13 @@ pub(super) fn default_spec(id: NodeId) -> NodeSpec {
     }
 }
 
+/// Returns the copies that `change` makes for each key of the cluster. A range that several replicas
+/// send to one node counts once.
+pub(super) fn copied_share(change: &Change) -> f64 {
+    let received = change.nodes.iter().map(|&node| change.copied_to(node));
+    received.map(|ranges| share(&ranges)).sum()
+}
+
 /// Describes `change` in a cluster of about `keys` keys.
 pub(super) fn describe(change: &Change, keys: u64) -> Plan {
     let mut transfers = Vec::new();
@@ -94,7 +101,6 @@ pub(super) fn describe(change: &Change, keys: u64) -> Plan {
             share: share(ranges),
         }));
     }
-    let copied: f64 = transfers.iter().map(|transfer| transfer.share).sum();
     let loss = change.possible_data_loss();
     Plan {
         state: Progress::Preview,
@@ -103,7 +109,7 @@ pub(super) fn describe(change: &Change, keys: u64) -> Plan {
         removed: change.wanted.remove.iter().map(|id| id.0).collect(),
         lost: change.wanted.lost.iter().map(|id| id.0).collect(),
         transfers,
-        keys_estimated: (copied * keys as f64).round() as u64,
+        keys_estimated: (copied_share(change) * keys as f64).round() as u64,
         share_at_risk: share(&loss.of_all.union(&loss.of_a_quorum)),
     }
 }

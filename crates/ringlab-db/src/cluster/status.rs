@@ -147,16 +147,20 @@ pub(super) fn problem(view: &View, id: NodeId) -> Option<String> {
 
 fn change_status(view: &View, change: &Change) -> ChangeStatus {
     let stage = view.layout.stage();
-    let keys_copied = view
+    let keys_sent: u64 = view
         .reports
         .values()
         .filter(|report| report.unsynced_version == change.version)
         .map(|report| report.keys_copied)
         .sum();
+    let plan = plan::describe(change, view.estimated_keys());
+    // The nodes count what they send, and several may send the same key.
+    let sent_share: f64 = plan.transfers.iter().map(|transfer| transfer.share).sum();
+    let keys_copied = (keys_sent as f64 * plan::copied_share(change) / sent_share).round() as u64;
     ChangeStatus {
         layout: change.version,
         phase: match stage.step {
-            Step::Announced if keys_copied == 0 && !view.stragglers().is_empty() => "announce",
+            Step::Announced if keys_sent == 0 && !view.stragglers().is_empty() => "announce",
             Step::Announced => "transfer",
             Step::Committed => "commit",
             _ if view.is_rolled_back(change) => "cancel",
@@ -165,9 +169,7 @@ fn change_status(view: &View, change: &Change) -> ChangeStatus {
         .to_owned(),
         keys_copied,
         keys_estimated: if stage.step == Step::Announced {
-            plan::describe(change, view.estimated_keys())
-                .keys_estimated
-                .max(keys_copied)
+            plan.keys_estimated.max(keys_copied)
         } else {
             keys_copied
         },

@@ -105,6 +105,8 @@ fn a_dead_node_blocks_changes_until_it_is_replaced() {
         .call("POST /v1/admin/nodes/1/replace?wait=80")
         .assert(200);
     assert_eq!(plan.json()["lost"], json!([1]));
+    // Both remaining replicas send each key, which makes one copy.
+    assert_eq!(plan.json()["keys_estimated"], 20);
     assert_eq!(server.nodes("keys"), [20, 20, 20]);
 }
 

@@ -47,7 +47,7 @@ pub(super) fn Transfers(ClusterProps { cluster, .. }: &ClusterProps) -> Html {
             if let Some(change) = &cluster.change {
                 <p>
                     { format!("A change is in its {} phase. ", change.phase) }
-                    { format!("Sent {} of about {} keys, counted once for each node that sends them.", count(change.keys_copied), count(change.keys_estimated)) }
+                    { format!("It has made {} of about {} copies.", count(change.keys_copied), count(change.keys_estimated)) }
                 </p>
                 if let Some(remedy) = &change.remedy {
                     <Notice tone={Tone::Warn}>{ reason(remedy) }</Notice>

@@ -238,7 +238,7 @@ impl Change {
 
     /// Returns the ranges copied to `node` from all sources.
     #[must_use]
-    pub(crate) fn copied_to(&self, node: NodeId) -> RangeSet {
+    pub fn copied_to(&self, node: NodeId) -> RangeSet {
         let copied = self
             .copies
             .values()
