@@ -1,6 +1,7 @@
 // A reload, a link and Back show the same screen, and the same run.
 
 import { readFileSync } from 'node:fs';
+import { deflateSync, inflateSync } from 'node:zlib';
 
 import { expect, file, Plan, test } from './support/plan.mjs';
 import { runLink } from './support/run-link.mjs';
@@ -173,6 +174,20 @@ test(
     }
   },
 );
+
+test('a paused link that records no step shows its request finished', LONG, async ({ cluster, page }) => {
+  await cluster.open('#cluster');
+  await cluster.click('Put');
+  await expect(page.locator('.key-result')).toContainText('Stored');
+  await cluster.click('Pause');
+  const [version, data] = (await cluster.copyLink()).split('.');
+  const link = JSON.parse(inflateSync(Buffer.from(data, 'base64url')).toString());
+  expect(link.view).toContain('told=');
+  link.view = link.view.replace(/&?told=\d+/, '');
+  await cluster.forget();
+  await cluster.open(`${version}.${deflateSync(JSON.stringify(link)).toString('base64url')}`);
+  await expect(page.locator('.key-result')).toContainText('Stored');
+});
 
 const SAVED = new URL('../../crates/ringlab-compat/fixtures/session-v1.json', import.meta.url);
 
