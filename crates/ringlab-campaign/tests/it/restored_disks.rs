@@ -153,7 +153,8 @@ fn a_forgotten_join_whose_node_has_gone_delays_only_one_request() {
 
 #[test]
 fn a_restored_only_replica_fetches_the_ranges_that_it_had_gained() {
-    for_each_seed(SEEDS, |seed| {
+    // The usual invariants are not checked, because restoring the only replica breaks them.
+    for seed in 0..SEEDS {
         let mut cluster = TestCluster::new(Setup {
             quorum: (1, 1, 1),
             ..Setup::new(seed, 4)
@@ -174,12 +175,20 @@ fn a_restored_only_replica_fetches_the_ranges_that_it_had_gained() {
         assert!(keys_after > keys_before);
 
         cluster.pause(LEADER);
+        cluster.leave_losses();
         cluster.roll_back(heir, copy);
         cluster.recover(heir).unwrap();
+        while !cluster.node(heir).needs_resync() {
+            cluster.step();
+        }
+        // It thus resyncs under its old layout, and ends up waiting for an operator.
+        cluster.isolate(&[heir]);
         cluster.run_for(SETTLE_TIME);
+        assert!(!cluster.node(heir).unrecoverable_ranges().is_empty());
+        assert_eq!(keys(&cluster), keys_before);
+        cluster.heal();
         cluster.take_over(NodeId(2), &[]);
         cluster.run_for(SETTLE_TIME);
-        assert_eq!(keys(&cluster), keys_after);
-        cluster
-    });
+        assert_eq!(keys(&cluster), keys_after, "seed {seed}");
+    }
 }

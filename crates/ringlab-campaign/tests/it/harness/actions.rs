@@ -143,6 +143,10 @@ impl TestCluster {
         self.inner.drop_timer(node, timer);
     }
 
+    pub(crate) const fn leave_losses(&mut self) {
+        self.inner.leave_losses();
+    }
+
     /// Ends the random message loss that the setup asked for.
     pub(crate) fn stop_loss(&mut self) {
         self.filter.loss.set(0);

@@ -44,6 +44,11 @@ impl Cluster {
         self.command(leader, AdminCommand::Change(Arc::new(change)));
     }
 
+    /// Stops the operator from giving up unrecoverable data without being told.
+    pub const fn leave_losses(&mut self) {
+        self.operator = Operator::LeavesLosses;
+    }
+
     /// Submits a command, whose result shows only in events.
     pub fn command(&mut self, contact: NodeId, command: AdminCommand) {
         self.handle(contact, Input::Admin { id: None, command });
