@@ -8,9 +8,10 @@ use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 /// The files that hold a copy of each example.
-const COPIES: [&str; 4] = [
+const COPIES: [&str; 5] = [
     include_str!("manual.rs"),
     include_str!("../../ringlab-wasm/tests/bindings/manual.rs"),
+    include_str!("../../ringlab-browser/README.md"),
     include_str!("../../../examples/yew-app/src/main.rs"),
     include_str!("../../../examples/yew-app/src/todos.rs"),
 ];
@@ -139,6 +140,68 @@ async fn typed_values() -> Result<(), Box<dyn Error>> {
     }
     finish_all(&store).await?;
     assert_eq!(store.get("todo/2").await?, Some(r#"{"title":"tea","done":true}"#.into()));
+    Ok(())
+}
+
+#[tokio::test]
+#[rustfmt::skip]
+async fn client_reference() -> Result<(), Box<dyn Error>> {
+    use std::time::Duration;
+    use ringlab::kv::{ListOptions, Operation, Store, WriteOptions};
+
+    let store = ringlab::Cluster::builder().nodes(["a", "b", "c"]).build()?.into_shared();
+    store.put("user:42", "ada").await?;
+
+    let bytes = store.get("user:42").await?;
+    let entry = store.read("user:42").await?;
+    assert_eq!(bytes, Some("ada".into()));
+
+    store.put_with("user:42", "grace", WriteOptions::new().condition(entry.unchanged())).await?;
+    assert_eq!(store.get("user:42").await?, Some("grace".into()));
+
+    store.delete("user:42").await?;
+    assert_eq!(store.get("user:42").await?, None);
+
+    store.update("cart", |old| Some([&old.unwrap_or_default(), &b"tea,"[..]].concat())).await?;
+    assert_eq!(store.get("cart").await?, Some("tea,".into()));
+
+    assert_eq!(store.increment("visits", 5).await?, 5);
+
+    let deadline = store.touch("visits", Duration::from_secs(60)).await?;
+    assert!(deadline.is_some());
+
+    let concurrent = WriteOptions::new().context(store.read("basket").await?.context);
+    store.put_with("basket", "tea,", concurrent.clone()).await?;
+    store.put_with("basket", "jam,", concurrent).await?;
+
+    let basket = store.read("basket").await?;
+    let merged: Vec<u8> = basket.values.iter().flat_map(|value| value.bytes.to_vec()).collect();
+    store.put_with("basket", merged, WriteOptions::new().context(basket.context)).await?;
+    assert_eq!(store.get("basket").await?.unwrap().len(), "tea,jam,".len());
+
+    for result in store.batch([Operation::put("todo/1", "Buy tea"), Operation::delete("cart")]).await {
+        result?;
+    }
+    assert_eq!(store.get("cart").await?, None);
+
+    store.put("todo/2", "Buy jam").await?;
+
+    let keys = store.list("todo/").await?;
+    assert_eq!(keys, ["todo/1", "todo/2"]);
+
+    let last = store.entries(ListOptions::new().prefix("todo/").reverse().limit(1)).await?;
+    assert_eq!(Vec::from_iter(last.iter().map(|entry| &entry.key)), ["todo/2"]);
+
+    let page = store.list_page(ListOptions::new().prefix("todo/").limit(1)).await?;
+    assert_eq!((page.entries.len(), page.cursor.is_some()), (1, true));
+
+    let mut visits = store.watch("visits");
+    let state = visits.next().await.transpose()?;
+    assert_eq!(state.unwrap().value()?, Some("5".into()));
+
+    let mut todos = store.watch_entries("todo/");
+    let list = todos.next().await.transpose()?;
+    assert_eq!(list.unwrap().len(), 2);
     Ok(())
 }
 

@@ -50,6 +50,13 @@ function examplesIn(page) {
   return [...readFileSync(join(root, page), 'utf8').matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code);
 }
 
+/** Gives the programs of a page. An example without an import continues the one before it. */
+function programsIn(page) {
+  const found = [];
+  for (const code of examplesIn(page)) found.push(/^import /m.test(code) ? code : found.pop() + code);
+  return found;
+}
+
 // These checks load the CommonJS entries. The runtimes and the examples import the modules.
 const require = createRequire(join(folder, 'package.json'));
 const entries = { ...require('ringlab/client'), ...require('ringlab/keyv'), ...require('ringlab/unstorage') };
@@ -102,7 +109,7 @@ checkWithServers("the types of the client, the adapters and the READMEs' example
 // The other examples of the package's README need no store, and run in ../examples.mjs.
 for (const page of [...READMES, 'docs/reference/client.md']) {
   checkWithServers(`the examples in ${page}`, async (servers) => {
-    const examples = examplesIn(page).filter((code) => code.includes(SERVER) || code.includes("'ringlab/store'"));
+    const examples = programsIn(page).filter((code) => code.includes(SERVER) || code.includes("'ringlab/store'"));
     assert.ok(examples.length > 0);
     for (const code of examples) {
       writeFileSync(
