@@ -163,11 +163,12 @@ check("the README's plain page keeps its data over a reload", () => {
   });
 });
 
-check("the examples of the repository's README, and those that call `init`, run in a page", async () => {
+check('the examples of the README and of saved stores, and those that call `init`, run in a page', async () => {
   const examplesIn = (page) =>
     Array.from(readFileSync(join(root, page), 'utf8').matchAll(/^```js\n(.*?)^```/gms), ([, code]) => code);
   const others = ['docs/guides/ring.md', 'docs/reference/javascript.md'].flatMap(examplesIn);
-  const examples = [...examplesIn('README.md'), ...others.filter((code) => code.includes('await init()'))];
+  const savedStore = examplesIn('docs/guides/saved-stores.md').join('');
+  const examples = [...examplesIn('README.md'), savedStore, ...others.filter((code) => code.includes('await init()'))];
   assert.ok(examples.length >= 4);
   const dist = './node_modules/ringlab/dist';
   const imports = { ringlab: `${dist}/ring.js` };
