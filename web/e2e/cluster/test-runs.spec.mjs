@@ -86,6 +86,8 @@ test('ten clients and 10,000 requests fit on a laptop', { tag: '@long' }, async 
   await cluster.tab('Keys');
   await cluster.controls.locator('input[type=file]').setInputFiles(file);
   const timeline = cluster.role('region', 'Requests of all clients');
+  // The replay can take longer than an assertion waits.
+  await timeline.waitFor();
   await expect(timeline).toContainText('9,990 requests by 10 clients');
   const selected = timeline.getByRole('button', { pressed: true });
   await expectInFirstView(page, selected, ...(await timeline.locator('.test-name').all()));
