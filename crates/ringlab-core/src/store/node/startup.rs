@@ -490,7 +490,7 @@ fn count_and_salvage<D: Disk>(
                 let mut result = Err(LsmError::Damaged(corruption));
                 // The same file may contain more corrupt blocks.
                 while let Err(LsmError::Damaged(corruption)) = result {
-                    if storage.engine().is_block_intact(&corruption)? {
+                    if storage.engine().scrubber().is_block_intact(&corruption)? {
                         // The block failed to read for a moment, and may do so again.
                         storage.start_recount();
                         return Ok(());

@@ -25,7 +25,7 @@ impl Recovery {
         cx: &mut Context<'_, impl Disk>,
     ) {
         self.scrub = Some(Scrub {
-            cursor: cx.replica.storage().engine().scrub_cursor(),
+            cursor: cx.replica.storage().engine().scrubber().cursor(),
             completed_through,
         });
     }

@@ -124,7 +124,7 @@ impl<D: Disk> Replica<D> {
     /// Returns whether the bytes of a block that the engine has reported were read and failed their
     /// check. The engine reports a bad sector in the same way.
     pub(super) fn confirm_corruption(&mut self, block: &Corruption, out: &mut Outbox<'_>) -> bool {
-        match self.storage.engine().is_block_intact(block) {
+        match self.storage.engine().scrubber().is_block_intact(block) {
             Ok(false) => return true,
             // The read failed only for a moment, so the work that it interrupted can continue.
             Ok(true) if self.read_failure().is_none() => self.resume_after_read_failure(out),
@@ -150,8 +150,11 @@ impl<D: Disk> Replica<D> {
         let failure = self.read_retries.due(out.now)?;
         let engine = self.storage.engine();
         let result = match &failure.block {
-            Some(block) => engine.is_block_intact(block),
-            None => engine.check_readable(&failure.file).map(|()| true),
+            Some(block) => engine.scrubber().is_block_intact(block),
+            None => engine
+                .scrubber()
+                .check_readable(&failure.file)
+                .map(|()| true),
         };
         let Ok(is_intact) = result else {
             failure.back_off(out);

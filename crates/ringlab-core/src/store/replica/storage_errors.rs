@@ -153,7 +153,7 @@ impl<D: Disk> Replica<D> {
         if self.is_in_memory() {
             return Work::Idle;
         }
-        match self.storage.engine().scrub_step(cursor, SLICE_BYTES) {
+        match self.storage.engine().scrubber().step(cursor, SLICE_BYTES) {
             Ok(work) => return work,
             // The table's index and filter are also in memory, so rewriting it loses nothing.
             Err(LsmError::Damaged(corruption))

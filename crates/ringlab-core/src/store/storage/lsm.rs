@@ -10,6 +10,10 @@
 //! The engine also *manages space*: it counts `dead_bytes`, rewrites tables to `reclaim` them, and keeps
 //! free `space` for doing so. It keeps its `key_index` and its `counts` on disk, so that a start need not
 //! read every record.
+//!
+//! [`Lsm`] consists of parts that keep their fields private, such as the `wal`, the `memtables`, the
+//! `tables` and the `jobs`. It orders the steps that involve several of them: reads and writes here,
+//! flushes and compactions in `work`, and the rest in `recovery`, `salvage`, `housekeeping` and `in_memory`.
 
 mod settings;
 mod error;
@@ -17,11 +21,14 @@ mod bloom;
 mod sharded_map;
 mod ordered_keys;
 mod memtable;
+mod memtables;
+mod wal;
 mod in_memory;
 mod sstable;
 mod locked;
 mod cache;
 mod lookups;
+mod tables;
 mod merge;
 mod manifest;
 mod neighbours;
@@ -29,18 +36,22 @@ mod compaction;
 mod dead_bytes;
 mod counts;
 mod key_index;
+mod footprint;
 mod reclaim;
 pub(crate) mod space;
 pub(crate) mod ballast;
 mod garbage;
+mod housekeeping;
 mod pacing;
+mod picker;
+mod jobs;
 mod work;
 mod recovery;
 mod quarantine;
+mod salvage;
 mod later_files;
 mod leftovers;
 mod scrub;
-mod sync;
 mod background;
 mod offline;
 
@@ -49,36 +60,33 @@ use std::fmt;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use crate::codec::write_bytes;
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
-use crate::sorted::SortedSet;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
-use crate::store::storage::disk::log::{self, Log, LogPosition};
+use crate::store::storage::disk::log::LogPosition;
 use crate::store::storage::disk::{Disk, DiskError, checksum};
 
 use super::engine::{
     ENTRY_COST_BYTES, SequenceNumber, Stats, StorageEngine, Work, spans, visit_within_budget,
 };
 use super::key_range::has_value;
-use super::memory::keys_of;
-use background::RunningTask;
-use cache::Cache;
-use compaction::Job;
-use counts::Counts;
-use dead_bytes::DeadBytes;
+use super::{KeyPage, KeyRange, RangeSet, Wait};
+use counts::{Counts, Previous};
 use garbage::Garbage;
-use key_index::KeyIndex;
-use leftovers::TableCheck;
+use jobs::Jobs;
+use key_index::{KeyIndex, KeyReader};
+use leftovers::Leftovers;
 use locked::Locked;
-use lookups::{Flushed, RecentLookups};
 use memtable::{Entry, Memtable};
-use merge::{Merge, Source, Stored};
+use memtables::Memtables;
+use merge::{Merge, Stored};
 use reclaim::Reclaim;
+use scrub::Scrubber;
 use space::Space;
-use sstable::cursor::Cursor;
-use sstable::{BlockValue, Table};
+use sstable::Table;
+use tables::Tables;
+use wal::{LOG_SIZE_FACTOR_MAX, WAL, WAL_V1, Wal};
 
 pub use background::Task;
 pub use error::LsmError;
@@ -93,31 +101,8 @@ pub use settings::{CACHE_BYTES, LsmSettings};
 #[cfg(test)]
 pub(crate) use settings::{FILTER_ONE_IN, LOG_SEGMENT_BYTES, MEMTABLE_BYTES};
 
-/// The format of the write-ahead log. Segments and tables are numbered independently, so checksums
-/// use even file numbers for segments and odd ones for tables.
-const WAL: log::LogFormat = log::LogFormat {
-    suffix: ".wal",
-    checksum_tag: 0,
-    // Lost records can be restored from other replicas.
-    duplicate_records: false,
-    id: None,
-};
-/// The log of manifest format 1, whose suffix invites log cleaners to delete it.
-const WAL_V1: log::LogFormat = log::LogFormat {
-    suffix: ".log",
-    ..WAL
-};
-/// The first payload byte of a log record that holds a write.
-const KIND_WRITE: u8 = 1;
-
 /// Number of tables at which writes stall until compaction catches up.
 pub(crate) const TABLES_MAX: usize = 64;
-/// Maximum size of a memtable's log, as a multiple of the memtable size limit. Overwriting the same
-/// keys grows the log without filling the memtable.
-const LOG_SIZE_FACTOR_MAX: u64 = 4;
-/// Maximum number of closed log segments, to bound open files. At this limit, the active segment
-/// grows beyond its configured size.
-const SEGMENTS_MAX: u64 = 64;
 /// Bytes of background work per step while a write is stalled.
 const STALL_BUDGET: u64 = 1 << 20;
 
@@ -148,49 +133,16 @@ const STALL_BUDGET: u64 = 1 << 20;
 pub struct Lsm<D> {
     disk: D,
     settings: LsmSettings,
-    memtable: Memtable,
-    /// A full memtable that is waiting for its flush to finish.
-    frozen: Option<Arc<Memtable>>,
-    log_format: log::LogFormat,
-    log: Log,
-    /// Where the last write ends in the log.
-    written_end: LogPosition,
-    /// Where the last synced write ends.
-    synced_end: LogPosition,
-    /// The values of `written` and `written_end` when the running background sync started.
-    syncing: Option<(u64, LogPosition)>,
-    /// The oldest segment with writes that have not been flushed to a table.
-    first_log: u64,
-    /// The oldest segment with writes in `memtable`.
-    memtable_log: u64,
-    /// Total length of the closed segments that belong to `memtable`.
-    logged: u64,
-    /// The live tables, oldest first.
-    tables: Vec<Arc<Table>>,
-    next_table: u64,
-    /// Tables with a corrupt or unreadable block. Compaction skips them, since it would fail again.
-    corrupt_tables: SortedSet<u64>,
-    job: Option<Job>,
-    /// Present in place of `job` while another thread runs a slice of it.
-    task: Option<RunningTask>,
-    /// A stack of compactions paused in favour of flushes. The last one has the newest inputs and
-    /// resumes first.
-    paused_jobs: Vec<Job>,
-    /// The rewrite of a corrupt table, which runs alongside the other jobs.
-    salvage_job: Option<Job>,
-    garbage: Garbage,
-    /// The unlisted tables that recovery has left to check. Compactions wait for them, because they
-    /// drop the deletion markers that a check relies on.
-    leftovers: Vec<TableCheck>,
+    wal: Wal,
+    memtables: Memtables,
+    tables: Tables,
+    keys: Locked<KeyIndex>,
     counts: Counts,
-    dead: DeadBytes,
+    jobs: Jobs,
+    garbage: Garbage,
+    leftovers: Leftovers,
     reclaim: Reclaim,
     space: Space,
-    keys: Locked<KeyIndex>,
-    cache: Locked<Cache>,
-    lookups: Locked<RecentLookups>,
-    written: u64,
-    durable: u64,
     stopped: bool,
     recovery: Recovery,
     /// A reusable buffer for encoding records.
@@ -214,7 +166,7 @@ impl<D: Disk> Lsm<D> {
         settings.check()?;
         self.settings = settings;
         if !self.is_in_memory() {
-            self.cache.get_mut().shrink(settings.cache_bytes);
+            self.tables.shrink_cache(settings.cache_bytes);
         }
         Ok(())
     }
@@ -225,27 +177,18 @@ impl<D: Disk> Lsm<D> {
         &self.recovery
     }
 
-    /// Returns whether [`work`](StorageEngine::work) has a pending flush or an unfinished compaction.
-    #[must_use]
-    pub(crate) fn has_pending_work(&self) -> bool {
-        let has_job = self.job.is_some() || self.task.is_some() || !self.paused_jobs.is_empty();
-        let is_flush_due = self.frozen.is_some() || self.is_full();
-        let has_cleanup = !self.garbage.is_empty() || !self.leftovers.is_empty();
-        has_job || is_flush_due || has_cleanup
-    }
-
     /// Returns whether the memtable or its log is large enough to require a flush.
     fn is_full(&self) -> bool {
         let is_at_limit = self.fill_bytes() >= self.settings.memtable_bytes;
         // On a small disk, the memtable is flushed early, so that its table can still be rewritten.
-        let fills_table = self.memtable.stored_bytes() >= self.space.table_bytes_max;
+        let fills_table = self.memtables.active().stored_bytes() >= self.space.table_bytes_max();
         !self.is_in_memory() && (is_at_limit || fills_table)
     }
 
     /// Returns how much of the memtable's size limit is used, by the memtable or by its log.
     const fn fill_bytes(&self) -> u64 {
-        let logged = (self.logged + self.log.bytes()) / LOG_SIZE_FACTOR_MAX;
-        let bytes = self.memtable.bytes();
+        let logged = self.wal.memtable_bytes() / LOG_SIZE_FACTOR_MAX;
+        let bytes = self.memtables.active().bytes();
         if bytes > logged { bytes } else { logged }
     }
 
@@ -264,7 +207,7 @@ impl<D: Disk> Lsm<D> {
 
     /// Returns the file number, entries and stored bytes of each live table, oldest first.
     pub fn table_stats(&self) -> impl Iterator<Item = (u64, Stats)> {
-        self.tables.iter().map(|table| {
+        self.tables.live().iter().map(|table| {
             let records = table.entries();
             let bytes = table.stored_bytes();
             (table.number(), Stats { records, bytes })
@@ -274,7 +217,7 @@ impl<D: Disk> Lsm<D> {
     /// Returns the entries that have not been flushed, and their size in memory.
     #[must_use]
     pub fn memtable_stats(&self) -> Stats {
-        let memtables = || self.frozen.as_deref().into_iter().chain([&self.memtable]);
+        let memtables = || self.memtables.newest_first();
         Stats {
             records: memtables().map(Memtable::len).sum(),
             bytes: memtables().map(Memtable::bytes).sum(),
@@ -284,14 +227,14 @@ impl<D: Disk> Lsm<D> {
     /// Continues on a copy of the disk, with an empty block cache.
     pub(crate) fn move_to(&mut self, disk: D) {
         self.disk = disk;
-        self.cache = Locked::default();
-        self.lookups = Locked::default();
+        self.tables.clear_caches();
     }
 
     /// Returns each table's Bloom filter bits per entry, oldest table first.
     #[cfg(test)]
     pub(crate) fn filter_bits(&self) -> Vec<u64> {
         self.tables
+            .live()
             .iter()
             .map(|table| table.filter_bits())
             .collect()
@@ -316,108 +259,80 @@ impl<D: Disk> Lsm<D> {
 
     /// Returns how far the log must reach to hold every synced write.
     pub(crate) const fn watermark(&self) -> LogPosition {
-        self.synced_end
+        self.wal.watermark()
     }
 
     /// Returns whether the manifest has the format that identifies its tables and its log.
     pub(crate) const fn identifies_files(&self) -> bool {
-        self.log_format.id.is_some()
+        self.wal.identifies_files()
+    }
+
+    /// Returns whether some writes are not durable.
+    pub(crate) fn has_unsynced_writes(&self) -> bool {
+        self.wal.durable() < self.wal.written()
+    }
+
+    /// Starts to make all writes so far durable, without waiting for the disk.
+    pub(crate) fn start_sync(&mut self) -> Result<(), LsmError> {
+        let may_preallocate = self.may_preallocate();
+        self.write_log(|wal, disk| wal.start_sync(disk, may_preallocate))
+    }
+
+    /// Waits for the background sync, if one is running. Fails if the engine has stopped.
+    pub(crate) fn finish_sync(&mut self) -> Result<(), LsmError> {
+        self.write_log(Wal::finish_sync)
+    }
+
+    /// Verifies the manifest, the log and all tables, and returns the corruption found. O(bytes).
+    ///
+    /// # Errors
+    ///
+    /// Returns [`LsmError::Disk`] if a file cannot be read. Corruption is not treated as an error.
+    pub fn scrub(&self) -> Result<Vec<Corruption>, LsmError> {
+        self.scrubber().verify_all()
+    }
+
+    pub(crate) const fn scrubber(&self) -> Scrubber<'_, D> {
+        Scrubber::new(&self.disk, &self.wal, &self.tables)
+    }
+
+    /// Returns the first `limit` keys that have a value in `range` and `tokens`, or about `budget` bytes
+    /// of them. It examines at least one key, and reads no record. O((tables + keys examined) x log keys).
+    ///
+    /// Returns `None` instead of a wait that is not allowed, and while the keys of a table are
+    /// unavailable, as when its key file is being written again.
+    pub(crate) fn first_keys(
+        &self,
+        range: &KeyRange,
+        tokens: &RangeSet,
+        limit: usize,
+        budget: u64,
+        wait: Wait,
+    ) -> Option<KeyPage> {
+        let cache_bytes = self.settings.cache_bytes;
+        KeyReader::new(
+            &self.disk,
+            &self.memtables,
+            &self.tables,
+            &self.keys,
+            cache_bytes,
+        )
+        .first_keys(range, tokens, limit, budget, wait)
     }
 
     /// Returns the record of `key`, which is empty if there is none. Returns `None` if that would take a
     /// block that neither the engine nor the operating system has cached, or if the record is damaged.
     pub(crate) fn get_cached(&self, key: &Key) -> Option<Cow<'_, Siblings>> {
-        if let Some(record) = self.find_unflushed(key) {
+        if let Some(record) = self.memtables.get(key) {
             return Some(Cow::Borrowed(record));
         }
         if self.is_in_memory() {
             return Some(Cow::Owned(Siblings::default()));
         }
-        let record_of = |encoded: &[u8]| match encoded {
-            // This is a deletion marker, which hides the records in older tables.
-            [] => Some(Cow::Owned(Siblings::default())),
-            _ => decode(key.token(), encoded).ok().map(Cow::Owned),
-        };
-        for table in self.tables.iter().rev() {
-            for index in table.blocks_with(key.token()) {
-                if let Some(block) = self.cache.read().get(&**table, index) {
-                    if let Some(encoded) = block.find(key).ok()? {
-                        return record_of(encoded);
-                    }
-                } else {
-                    let block = table.try_read_block(&self.disk, index)?;
-                    let bytes_max = self.settings.cache_bytes;
-                    self.cache
-                        .write()
-                        .insert(&**table, index, block.clone(), bytes_max);
-                    if let Some(encoded) = sstable::find_in(&block, key.bytes()).ok()? {
-                        return record_of(&block[encoded]);
-                    }
-                }
-            }
-        }
-        Some(Cow::Owned(Siblings::default()))
-    }
-
-    /// Returns the entry of `key` in the memtables, which may be a deletion marker.
-    fn find_unflushed(&self, key: &Key) -> Option<&Siblings> {
-        let record = self.memtable.get(key);
-        record.or_else(|| self.frozen.as_ref()?.get(key))
-    }
-
-    fn find(&self, key: &Key) -> Result<Option<Cow<'_, Siblings>>, LsmError> {
-        if let Some(record) = self.find_unflushed(key) {
-            return Ok((!record.is_empty()).then_some(Cow::Borrowed(record)));
-        }
-        let flushed = self.find_flushed(key)?;
-        Ok(flushed.map(|flushed| Cow::Owned(flushed.record)))
-    }
-
-    /// Returns the record of `key` in the tables, unless it has been deleted there.
-    fn find_flushed(&self, key: &Key) -> Result<Option<Flushed>, LsmError> {
-        if let Some(result) = self.lookups.read().get(key) {
-            return Ok(result.clone());
-        }
-        let result = match self.find_in_tables(key)? {
-            // An empty entry is a deletion marker. The search has stopped at it, so older records
-            // stay hidden.
-            Some((table, found)) if !found.bytes().is_empty() => Some(Flushed {
-                table,
-                bytes: found.bytes().len() as u64,
-                record: decode(key.token(), found.bytes())?,
-            }),
-            _ => None,
-        };
-        if !self.tables.is_empty() {
-            let mut lookups = self.lookups.write();
-            lookups.insert(key, result.as_ref(), self.settings.cache_bytes);
-        }
-        Ok(result)
-    }
-
-    /// Returns the newest flushed entry of `key`, with the number of its table.
-    fn find_in_tables(&self, key: &Key) -> Result<Option<(u64, BlockValue)>, LsmError> {
-        for table in self.tables.iter().rev() {
-            let block = |index| {
-                let mut cache = self.cache.write();
-                cache.block(&self.disk, table, index, self.settings.cache_bytes)
-            };
-            if let Some(found) = table.find(key.token(), key.bytes(), block)? {
-                return Ok(Some((table.number(), found)));
-            }
-        }
-        Ok(None)
-    }
-
-    /// Merges the memtables and tables, newest first, over the tokens `from` to at least `to`.
-    fn merged(&self, from: Token, to: Token) -> Result<Merge<'_>, LsmError> {
-        let memory = [Some(&self.memtable), self.frozen.as_deref()];
-        let memory = memory.into_iter().flatten();
-        let memory = memory.map(|table| table.range(keys_of(from, to)).peekable());
-        let tables = self.tables.iter().rev();
-        let tables = tables.map(|table| Cursor::new(table.clone(), from));
-        let sources = memory.map(Source::Memory).chain(tables.map(Source::Table));
-        Merge::new(&self.disk, sources.collect(), from)
+        let record = self
+            .tables
+            .find_cached(&self.disk, key, self.settings.cache_bytes);
+        record.map(Cow::Owned)
     }
 
     /// Calls `visitor` on the newest entry of each key in `range`, skipping deletion markers.
@@ -430,7 +345,13 @@ impl<D: Disk> Lsm<D> {
     ) -> Result<Option<Token>, LsmError> {
         let mut last = None;
         for (from, to) in spans(range) {
-            let mut merge = self.merged(from, to)?;
+            let mut merge = Merge::of_store(
+                &self.disk,
+                self.memtables.newest_first(),
+                self.tables.live(),
+                from,
+                to,
+            )?;
             while let Some((newest, (token, key, stored))) = merge.first() {
                 // A table's cursor has no end of its own.
                 if token > to {
@@ -452,7 +373,7 @@ impl<D: Disk> Lsm<D> {
             }
             // The seek is charged last, or with many tables it would leave nothing for the entries.
             let block_bytes = |table: &Arc<Table>| table.bytes() / table.blocks().max(1) as u64;
-            *budget = budget.saturating_sub(self.tables.iter().map(block_bytes).sum());
+            *budget = budget.saturating_sub(self.tables.live().iter().map(block_bytes).sum());
         }
         Ok(None)
     }
@@ -461,9 +382,9 @@ impl<D: Disk> Lsm<D> {
     fn make_room(&mut self) -> Result<(), LsmError> {
         // Without space for a flush, the memtable grows beyond its limit, so that deletes still
         // succeed.
-        if self.is_full() && self.has_space_to_flush(&self.memtable) {
+        if self.is_full() && self.has_space_to_flush(self.memtables.active()) {
             // Only one memtable can be frozen, and each further table slows down every read.
-            while self.frozen.is_some() || self.tables.len() >= TABLES_MAX {
+            while self.memtables.frozen().is_some() || self.tables.len() >= TABLES_MAX {
                 // No compaction is possible, as when the tables are corrupt. Waiting would never
                 // end.
                 if self.work(STALL_BUDGET)? == Work::Idle {
@@ -471,47 +392,30 @@ impl<D: Disk> Lsm<D> {
                 }
             }
             self.freeze()?;
-        } else if self.log.bytes() >= self.settings.log_segment_bytes
-            && self.log.number() - self.first_log < SEGMENTS_MAX
-        {
+        } else if self.wal.is_rotation_due(self.settings.log_segment_bytes) {
             self.rotate_log()?;
         }
-        if self.log.is_buffer_full() {
-            let written = self.log.write_out(&mut self.disk);
-            self.stop_on_error(written.map_err(LsmError::from))?;
+        if self.wal.active().is_buffer_full() {
+            self.write_log(Wal::write_out)?;
         }
         Ok(())
     }
 
     /// Freezes the memtable for flushing, and starts a new memtable and log segment.
     fn freeze(&mut self) -> Result<(), LsmError> {
-        debug_assert!(self.frozen.is_none(), "the frozen memtable would be lost");
         // No segment may hold writes of both memtables, because the flush deletes whole segments.
         self.rotate_log()?;
-        self.frozen = Some(Arc::new(std::mem::take(&mut self.memtable)));
-        self.memtable_log = self.log.number();
-        self.logged = 0;
-        self.dead.freeze();
+        self.memtables.freeze();
+        self.wal.start_memtable();
         self.counts.freeze();
         Ok(())
     }
 
     /// Undoes a freeze, so that deletes can shrink a memtable for whose flush there is no space.
     fn thaw(&mut self) {
-        let Some(frozen) = self.frozen.take() else {
-            return;
-        };
-        let newer = std::mem::replace(&mut self.memtable, Arc::unwrap_or_clone(frozen));
-        for (key, entry) in newer.after(None) {
-            self.memtable.insert(key, entry.clone());
-        }
-        // The frozen memtable's segments belong to the active one again, and its flush will delete
-        // them.
-        let length = |number| self.disk.length(&self.log_format.file_name(number));
-        let segments = (self.first_log..self.memtable_log).flat_map(length);
-        self.logged += segments.sum::<u64>();
-        self.memtable_log = self.first_log;
-        self.dead.thaw();
+        self.memtables.thaw();
+        self.wal.thaw(&self.disk);
+        self.counts.thaw();
     }
 
     /// Appends a record to the log, and inserts it into the memtable.
@@ -520,29 +424,39 @@ impl<D: Disk> Lsm<D> {
         // These two can fail, so they come before the write changes anything.
         self.throttle((key.bytes().len() + self.encoded.len()) as u64)?;
         self.make_room()?;
-        log_write(&mut self.log, key, &self.encoded);
-        self.written_end = self.log.end();
+        self.wal.append(key, &self.encoded);
         self.reclaim
             .count_write(key.bytes().len() + self.encoded.len());
         let entry = Entry {
             record: record.clone(),
             bytes: self.encoded.len() as u64,
         };
-        let overwritten = self.memtable.insert(key, entry);
-        self.count_write(key, record, overwritten);
+        let previous = if let Some(entry) = self.memtables.active_mut().insert(key, entry) {
+            Previous::Active(entry)
+        } else if let Some(entry) = self.memtables.frozen().and_then(|frozen| frozen.entry(key)) {
+            Previous::Frozen(entry)
+        } else {
+            let flushed = self.tables.find(&self.disk, key, self.settings.cache_bytes);
+            flushed.map_or(Previous::Unreadable, Previous::Flushed)
+        };
+        self.counts.count_write(key, record, &previous);
         Ok(())
     }
 
     fn rotate_log(&mut self) -> Result<(), LsmError> {
-        // The new segment records the old one's length as synced. Otherwise a torn tail in the old
-        // segment would look like corruption.
-        self.sync()?;
-        let next = self.log.number() + 1;
-        let previous = self.log.bytes();
-        let log = Log::create(&mut self.disk, self.log_format, next, previous);
-        self.log = self.stop_on_error(log.map_err(LsmError::from))?;
-        self.logged += previous;
-        Ok(())
+        let may_preallocate = self.may_preallocate();
+        self.write_log(|wal, disk| wal.rotate(disk, may_preallocate))
+    }
+
+    /// Runs an operation that writes or syncs the log, unless the engine has stopped. A sync after a failed
+    /// one could succeed without the earlier bytes.
+    fn write_log(
+        &mut self,
+        operation: impl FnOnce(&mut Wal, &mut D) -> Result<(), DiskError>,
+    ) -> Result<(), LsmError> {
+        self.ensure_running()?;
+        let result = operation(&mut self.wal, &mut self.disk);
+        self.stop_on_error(result.map_err(LsmError::from))
     }
 
     /// Stops the engine if `result` is an error, because the state of the disk is then unknown. A
@@ -566,9 +480,9 @@ impl<D: Disk> Lsm<D> {
 impl<D> fmt::Debug for Lsm<D> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Lsm")
-            .field("frozen", &self.frozen)
-            .field("memtable", &self.memtable)
-            .field("tables", &self.tables)
+            .field("frozen", &self.memtables.frozen())
+            .field("memtable", self.memtables.active())
+            .field("tables", &self.tables.live())
             .field("stopped", &self.stopped)
             .finish_non_exhaustive()
     }
@@ -583,15 +497,22 @@ impl<D: Disk> StorageEngine for Lsm<D> {
 
     fn get(&self, key: &Key) -> Result<Option<Cow<'_, Siblings>>, LsmError> {
         if self.is_in_memory() {
-            return Ok(self.memtable.get(key).map(Cow::Borrowed));
+            return Ok(self.memtables.active().get(key).map(Cow::Borrowed));
         }
-        self.find(key)
+        if let Some(record) = self.memtables.get(key) {
+            return Ok((!record.is_empty()).then_some(Cow::Borrowed(record)));
+        }
+        let flushed = self
+            .tables
+            .find(&self.disk, key, self.settings.cache_bytes)?;
+        Ok(flushed.map(|flushed| Cow::Owned(flushed.record)))
     }
 
     fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<SequenceNumber, LsmError> {
         self.ensure_running()?;
         if self.is_in_memory() {
             self.put_in_memory(key, siblings);
+            self.wal.count_unlogged();
         } else {
             self.put_logged(key, siblings)?;
         }
@@ -599,8 +520,7 @@ impl<D: Disk> StorageEngine for Lsm<D> {
             // Listings jump over ranges of deleted keys, and would miss this one.
             self.keys.get_mut().note_value(key.bytes());
         }
-        self.written += 1;
-        Ok(SequenceNumber(self.written))
+        Ok(self.wal.written())
     }
 
     fn visit(
@@ -632,50 +552,25 @@ impl<D: Disk> StorageEngine for Lsm<D> {
 
     fn sync(&mut self) -> Result<SequenceNumber, LsmError> {
         if self.is_in_memory() {
-            self.durable = self.written;
-            return Ok(self.durable());
+            self.wal.sync_unlogged();
+        } else {
+            let may_preallocate = self.may_preallocate();
+            self.write_log(|wal, disk| wal.sync(disk, may_preallocate))?;
         }
-        // This also fails if the engine has stopped. A sync after a failed one could succeed
-        // without the earlier bytes.
-        self.finish_sync()?;
-        self.preallocate_log()?;
-        let synced = self.log.sync(&mut self.disk);
-        self.stop_on_error(synced.map_err(LsmError::from))?;
-        self.durable = self.written;
-        self.synced_end = self.written_end;
         Ok(self.durable())
     }
 
     fn durable(&self) -> SequenceNumber {
-        SequenceNumber(self.durable)
+        self.wal.durable()
     }
 
     fn stats(&self) -> Stats {
-        let memory = [Some(&self.memtable), self.frozen.as_deref()];
-        let memory = memory.into_iter().flatten();
-        let memory = memory.map(|table| (table.len(), table.stored_bytes()));
-        let tables = self.tables.iter();
-        let tables =
-            tables.map(|table| (table.entries() - table.deletions(), table.stored_bytes()));
-        let mut stats = Stats::default();
-        for (records, bytes) in memory.chain(tables) {
-            stats.records += records;
-            stats.bytes += bytes;
-        }
-        stats
+        self.footprint().stats()
     }
 
     fn work(&mut self, budget: u64) -> Result<Work, LsmError> {
         self.run_slice(budget, false)
     }
-}
-
-fn log_write(log: &mut Log, key: &Key, encoded: &[u8]) {
-    log.append(|out| {
-        out.push(KIND_WRITE);
-        write_bytes(out, key.bytes());
-        out.extend_from_slice(encoded);
-    });
 }
 
 /// Encodes `record` into `bytes`. An empty record becomes a deletion marker of zero bytes.

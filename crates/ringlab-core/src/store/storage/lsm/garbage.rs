@@ -9,14 +9,27 @@ use super::quarantine;
 /// Inputs of finished jobs. No job advances until these are freed, which bounds them.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Garbage {
-    pub(super) memtable: Memtable,
+    memtable: Memtable,
     /// Files that the manifest no longer lists. After a crash, the next open deletes them.
-    pub(super) files: Vec<String>,
+    files: Vec<String>,
 }
 
 impl Garbage {
     pub(super) const fn is_empty(&self) -> bool {
         self.memtable.bytes() == 0 && self.files.is_empty()
+    }
+
+    pub(super) const fn memtable_bytes(&self) -> u64 {
+        self.memtable.bytes()
+    }
+
+    pub(super) fn set_memtable(&mut self, flushed: Memtable) {
+        self.memtable = flushed;
+    }
+
+    /// Adds a file that the durable manifest does not list.
+    pub(super) fn add_file(&mut self, name: String) {
+        self.files.push(name);
     }
 
     /// Frees one file, or about `budget` bytes of the memtable.

@@ -15,7 +15,6 @@ mod file;
 mod gaps;
 mod listing;
 
-use std::ops::Range;
 use std::sync::Arc;
 
 use smallvec::SmallVec;
@@ -24,12 +23,12 @@ use crate::sorted::{SortedMap, SortedSet};
 use crate::store::storage::KeyBuffer;
 use crate::store::storage::disk::Disk;
 
-use super::Lsm;
-use super::space::margin;
+use super::sstable::Table;
 use gaps::Gaps;
 
 pub(super) use builder::{BuildOptions, KeyFileBuilder};
-pub(super) use file::KeyFile;
+pub(super) use file::{KeyFile, Unusable};
+pub(super) use listing::KeyReader;
 
 /// A key or a bound. A short one is stored inline, so comparing it follows no pointer.
 pub(super) type InlineKey = SmallVec<[u8; 24]>;
@@ -50,6 +49,47 @@ pub(super) struct KeyIndex {
 }
 
 impl KeyIndex {
+    /// Opens the key files of the live `tables`, and deletes all others.
+    pub(super) fn open(disk: &mut impl Disk, tables: &[Arc<Table>]) -> Self {
+        let mut opened = Self::default();
+        let mut names = disk.list().unwrap_or_default();
+        names.retain(|name| name.ends_with(KEYS_SUFFIX) || name.ends_with(RUNS_SUFFIX));
+        for table in tables {
+            let name = key_file_name(table.number());
+            if let Some(index) = names.iter().position(|other| *other == name)
+                && let Ok(file) = KeyFile::open(disk, table)
+            {
+                names.swap_remove(index);
+                opened.add_file(table.number(), file.into());
+            }
+        }
+        for name in names {
+            // The next start tries again.
+            let _ = disk.delete(&name);
+        }
+        opened
+    }
+
+    pub(super) fn has_file(&self, table: u64) -> bool {
+        self.files.contains_key(&table)
+    }
+
+    /// Writes the key file of `table`, if there is space for it. O(its records), in bounded memory.
+    pub(super) fn write_file(
+        &mut self,
+        disk: &mut impl Disk,
+        table: Arc<Table>,
+        options: BuildOptions,
+    ) {
+        let number = table.number();
+        let mut builder = KeyFileBuilder::new(table, options);
+        let mut unlimited = u64::MAX;
+        builder.step(disk, &mut unlimited);
+        if let Some(file) = builder.file() {
+            self.add_file(number, file);
+        }
+    }
+
     pub(super) fn add_file(&mut self, table: u64, file: Arc<KeyFile>) {
         self.files.insert(table, file);
     }
@@ -70,78 +110,19 @@ impl KeyIndex {
         self.gaps = Gaps::default();
     }
 
-    pub(super) fn has_lost_files(&self) -> bool {
-        !self.lost.is_empty()
+    /// Returns a table to rewrite because its key file failed to read.
+    pub(super) fn first_lost(&self) -> Option<u64> {
+        self.lost.first().copied()
+    }
+
+    /// Stops waiting for the rewrite of `table`. Listings then sort its keys in memory.
+    pub(super) fn give_up_rewrite(&mut self, table: u64) {
+        self.lost.remove(&table);
     }
 
     /// Returns the length of a table's key file, or 0 if it has none.
     pub(super) fn file_bytes(&self, table: u64) -> u64 {
         self.files.get(&table).map_or(0, |file| file.bytes())
-    }
-}
-
-impl<D: Disk> Lsm<D> {
-    /// Returns how a job is to write its key file.
-    pub(super) fn key_file_options(&self, is_oldest: bool) -> BuildOptions {
-        BuildOptions::new(&self.settings, is_oldest, margin(&self.settings))
-    }
-
-    /// Opens the key files of the live tables, and deletes all others.
-    pub(super) fn open_key_files(&mut self) {
-        let mut names = self.disk.list().unwrap_or_default();
-        names.retain(|name| name.ends_with(KEYS_SUFFIX) || name.ends_with(RUNS_SUFFIX));
-        for table in &self.tables {
-            let name = key_file_name(table.number());
-            if let Some(index) = names.iter().position(|other| *other == name)
-                && let Ok(file) = KeyFile::open(&self.disk, table)
-            {
-                names.swap_remove(index);
-                self.keys.get_mut().add_file(table.number(), file.into());
-            }
-        }
-        for name in names {
-            // The next start tries again.
-            let _ = self.disk.delete(&name);
-        }
-    }
-
-    /// Writes the key files that are missing, as after an upgrade, if there is space for them.
-    /// O(records in those tables), in bounded memory.
-    pub(crate) fn write_missing_key_files(&mut self) {
-        for (position, table) in self.tables.clone().into_iter().enumerate() {
-            let number = table.number();
-            if self.keys.get_mut().files.contains_key(&number) {
-                continue;
-            }
-            // The previous key file has taken space, and this one must not use up the reserve.
-            self.measure_space();
-            let options = BuildOptions::new(&self.settings, position == 0, self.space.reserved());
-            let mut builder = KeyFileBuilder::new(table, options);
-            let mut unlimited = u64::MAX;
-            builder.step(&mut self.disk, &mut unlimited);
-            if let Some(file) = builder.file() {
-                self.keys.get_mut().add_file(number, file);
-            }
-        }
-    }
-
-    /// Selects a table whose key file was lost. Listings no longer wait for those that cannot be
-    /// rewritten.
-    pub(super) fn choose_reindexing(&mut self) -> Option<Range<usize>> {
-        while let Some(&number) = self.keys.get_mut().lost.first() {
-            let index = self
-                .tables
-                .iter()
-                .position(|table| table.number() == number);
-            let run = index.map(|index| index..index + 1);
-            let is_intact = !self.corrupt_tables.contains(&number);
-            if let Some(run) = run.filter(|run| is_intact && self.may_compact(run.clone())) {
-                return Some(run);
-            }
-            // Listings then sort this table's keys in memory.
-            self.keys.get_mut().lost.remove(&number);
-        }
-        None
     }
 }
 

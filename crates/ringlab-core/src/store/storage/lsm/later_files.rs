@@ -9,7 +9,7 @@ use crate::store::storage::disk::log::segment::Segment;
 
 use super::leftovers::LiveStore;
 use super::manifest::Manifest;
-use super::recovery::decode_write;
+use super::wal::decode_write;
 use super::{LsmError, Memtable, Table, sstable};
 
 /// Returns the files that were written after the instant of the manifest and its log. `watermark` is

@@ -15,16 +15,15 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::storage::disk::log::LogFormat;
 use crate::store::storage::disk::log::segment::Segment;
-use crate::store::storage::disk::{Disk, exists};
-use crate::store::storage::memory::keys_of;
+use crate::store::storage::disk::{Disk, DiskError, exists};
 
 use super::decode;
-use super::merge::{Merge, Source};
+use super::memtables::Memtables;
+use super::merge::Merge;
 use super::neighbours::Probe;
-use super::recovery::decode_write;
-use super::sstable::cursor::Cursor;
 use super::sstable::reader::{BlockReader, PausedReader};
-use super::{Lsm, LsmError, Memtable, Table, WAL, WAL_V1, quarantine, sstable};
+use super::wal::decode_write;
+use super::{LsmError, Memtable, Table, WAL, WAL_V1, quarantine, sstable};
 
 /// How much of a file is read at once to check that it is readable.
 const CHUNK_BYTES: u64 = 1 << 20;
@@ -35,9 +34,27 @@ const SLICE_BLOCKS: usize = 16;
 
 type Records<'a> = &'a mut dyn Iterator<Item = (Key, Siblings)>;
 
+/// The unlisted tables that recovery has left to check. Compactions wait for them, because they drop the
+/// deletion markers that a check relies on.
+#[derive(Clone, Default)]
+pub(super) struct Leftovers {
+    checks: Vec<TableCheck>,
+}
+
+/// What a step of a check has found out about a file.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Verdict {
+    /// Part of the file has yet to be checked.
+    Undecided,
+    /// The live store has all that can be read from the file, so deleting it loses nothing.
+    Superseded,
+    /// The file may hold the last copy of a record.
+    Keep,
+}
+
 /// The check of one leftover table.
 #[derive(Clone)]
-pub(super) struct TableCheck {
+struct TableCheck {
     number: u64,
     /// How much of the file is known to be readable. The reader skips the rest, like a torn tail.
     readable: u64,
@@ -47,7 +64,7 @@ pub(super) struct TableCheck {
 }
 
 impl TableCheck {
-    pub(super) const fn new(number: u64) -> Self {
+    const fn new(number: u64) -> Self {
         Self {
             number,
             readable: 0,
@@ -57,30 +74,30 @@ impl TableCheck {
         }
     }
 
-    /// Reads one chunk, or passes the records of up to `blocks` blocks to `supersedes`. Returns whether
-    /// the table may be deleted, once that is known.
+    /// Reads one chunk, or passes the records of up to `blocks` blocks to `supersedes`.
     fn step(
         &mut self,
         disk: &impl Disk,
         blocks: usize,
         supersedes: impl FnOnce(Records<'_>) -> Result<bool, LsmError>,
-    ) -> Result<Option<bool>, LsmError> {
+    ) -> Result<Verdict, LsmError> {
         let name = sstable::file_name(self.number);
         let length = disk.length(&name)?;
         if self.readable < length {
             let mut chunk = vec![0; CHUNK_BYTES.min(length - self.readable) as usize];
             disk.read(&name, self.readable, &mut chunk)?;
             self.readable += chunk.len() as u64;
-            return Ok(None);
+            return Ok(Verdict::Undecided);
         }
         // A job has created the file, and the crash came before its first append.
         if length == 0 {
-            return Ok(Some(true));
+            return Ok(Verdict::Superseded);
         }
         let resumed = self.reader.take().map(|paused| Ok(paused.resume(disk)));
         let Ok(mut reader) = resumed.unwrap_or_else(|| BlockReader::open(disk, &name, self.number))
         else {
-            return Ok(Some(false));
+            // Its records cannot be compared, so nothing shows that the store has them.
+            return Ok(Verdict::Keep);
         };
         let mut count = 0;
         let read = reader.by_ref().take(blocks).inspect(|block| {
@@ -89,56 +106,84 @@ impl TableCheck {
             self.has_damage |= block.is_err();
         });
         if !supersedes(&mut read.flatten().flatten())? {
-            return Ok(Some(false));
+            return Ok(Verdict::Keep);
         }
         self.reader = Some(reader.pause());
-        // A table of which nothing verifies may have been written under another number.
-        Ok((count < blocks).then_some(self.has_intact || !self.has_damage))
+        let has_reached_end = count < blocks;
+        if !has_reached_end {
+            return Ok(Verdict::Undecided);
+        }
+        // A checksum covers the table's number. If no block verifies, the table may have been written
+        // under another number, and be intact. If one does, the number is right, and the blocks that
+        // fail are torn or corrupt.
+        let may_be_renamed = self.has_damage && !self.has_intact;
+        Ok(if may_be_renamed {
+            Verdict::Keep
+        } else {
+            Verdict::Superseded
+        })
     }
 }
 
-impl<D: Disk> Lsm<D> {
-    /// Does a slice of the checks that recovery has put off. Returns whether there was one.
-    pub(super) fn check_leftovers(&mut self) -> Result<bool, LsmError> {
-        let Some(mut check) = self.leftovers.pop() else {
-            return Ok(false);
-        };
-        let name = sstable::file_name(check.number);
-        match check.step(&self.disk, SLICE_BLOCKS, |records| {
-            self.supersedes_each(records)
-        }) {
-            Ok(None) => self.leftovers.push(check),
-            Ok(Some(true)) => quarantine::discard(&mut self.disk, &name)?,
-            // Someone else has deleted it.
-            Err(_) if !exists(&self.disk, &name)? => {}
-            // A file that cannot be checked may hold the last copy of a record, so it is kept.
-            Ok(Some(false)) | Err(_) => quarantine::set_aside(&mut self.disk, &name)?,
-        }
-        Ok(true)
+impl Leftovers {
+    pub(super) fn new(tables: &[u64]) -> Self {
+        let checks = tables.iter().copied().map(TableCheck::new).collect();
+        Self { checks }
     }
 
-    /// Like [`LiveStore::supersedes_all`], but looks each record up, which bounds the cost of a slice.
-    fn supersedes_each(&self, records: Records<'_>) -> Result<bool, LsmError> {
-        let mut probes = Vec::from_iter(self.tables.iter().rev().map(|table| Probe::new(table)));
-        for (key, record) in records.filter(|(_, record)| !record.is_empty()) {
-            let memory = self.memtable.get(&key);
-            let mut live = memory.or_else(|| self.frozen.as_ref()?.get(&key)).cloned();
-            let mut probes = probes.iter_mut();
-            while live.is_none()
-                && let Some(probe) = probes.next()
-            {
-                live = match probe.find(&self.disk, key.token(), key.bytes())? {
-                    Some(found) if found.bytes().is_empty() => Some(Siblings::default()),
-                    Some(found) => Some(decode(key.token(), found.bytes())?),
-                    None => None,
-                };
-            }
-            if !live.is_some_and(|live| live.is_empty() || covers(&live, &record)) {
-                return Ok(false);
-            }
-        }
-        Ok(true)
+    pub(super) const fn is_empty(&self) -> bool {
+        self.checks.is_empty()
     }
+
+    /// Does a slice of one check against the live store, and disposes of the file if that decides it.
+    pub(super) fn check_some(
+        &mut self,
+        disk: &mut impl Disk,
+        memtables: &Memtables,
+        tables: &[Arc<Table>],
+    ) -> Result<(), DiskError> {
+        let Some(mut check) = self.checks.pop() else {
+            return Ok(());
+        };
+        let name = sstable::file_name(check.number);
+        let supersedes = |records: Records<'_>| supersedes_each(disk, memtables, tables, records);
+        match check.step(disk, SLICE_BLOCKS, supersedes) {
+            Ok(Verdict::Undecided) => self.checks.push(check),
+            Ok(Verdict::Superseded) => quarantine::discard(disk, &name)?,
+            // Someone else has deleted it.
+            Err(_) if !exists(disk, &name)? => {}
+            // A file that cannot be checked may also hold the last copy of a record.
+            Ok(Verdict::Keep) | Err(_) => quarantine::set_aside(disk, &name)?,
+        }
+        Ok(())
+    }
+}
+
+/// Like [`LiveStore::supersedes_all`], but looks each record up, which bounds the cost of a slice.
+fn supersedes_each(
+    disk: &impl Disk,
+    memtables: &Memtables,
+    tables: &[Arc<Table>],
+    records: Records<'_>,
+) -> Result<bool, LsmError> {
+    let mut probes = Vec::from_iter(tables.iter().rev().map(|table| Probe::new(table)));
+    for (key, record) in records.filter(|(_, record)| !record.is_empty()) {
+        let mut live = memtables.get(&key).cloned();
+        let mut probes = probes.iter_mut();
+        while live.is_none()
+            && let Some(probe) = probes.next()
+        {
+            live = match probe.find(disk, key.token(), key.bytes())? {
+                Some(found) if found.bytes().is_empty() => Some(Siblings::default()),
+                Some(found) => Some(decode(key.token(), found.bytes())?),
+                None => None,
+            };
+        }
+        if !live.is_some_and(|live| live.is_empty() || covers(&live, &record)) {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }
 
 /// The data that the manifest lists.
@@ -154,17 +199,22 @@ impl<D: Disk> LiveStore<'_, D> {
     /// Returns whether the file `name` is known to hold no record that this store lacks. Any error
     /// means that this is not known. O(bytes of the store).
     pub(super) fn supersedes(&self, name: &str) -> bool {
-        let log = |format: LogFormat| Some(self.supersedes_log(format, format.number_of(name)?));
-        let table = sstable::number_of(name).map(|number| self.supersedes_table(number));
-        table.or_else(|| log(WAL)).or_else(|| log(WAL_V1)) == Some(Ok(true))
+        if let Some(number) = sstable::number_of(name) {
+            return self.supersedes_table(number) == Ok(true);
+        }
+        [WAL, WAL_V1].into_iter().any(|format| {
+            let number = format.number_of(name);
+            number.is_some_and(|number| self.supersedes_log(format, number) == Ok(true))
+        })
     }
 
     fn supersedes_table(&self, number: u64) -> Result<bool, LsmError> {
         let mut check = TableCheck::new(number);
         loop {
             let supersedes = |records: Records<'_>| self.supersedes_all(records);
-            if let Some(verdict) = check.step(self.disk, usize::MAX, supersedes)? {
-                return Ok(verdict);
+            let verdict = check.step(self.disk, usize::MAX, supersedes)?;
+            if verdict != Verdict::Undecided {
+                return Ok(verdict == Verdict::Superseded);
             }
         }
     }
@@ -190,13 +240,8 @@ impl<D: Disk> LiveStore<'_, D> {
         &self,
         records: impl Iterator<Item = (Key, Siblings)>,
     ) -> Result<bool, LsmError> {
-        let memory = self.memtable.range(keys_of(Token(0), Token(u64::MAX)));
-        let tables = self.tables.iter().rev();
-        let tables = tables.map(|table| Source::Table(Cursor::new(table.clone(), Token(0))));
-        let sources = [Source::Memory(memory.peekable())]
-            .into_iter()
-            .chain(tables);
-        let mut live = Merge::new(self.disk, sources.collect(), Token(0))?;
+        let (from, to) = (Token(0), Token(u64::MAX));
+        let mut live = Merge::of_store(self.disk, [self.memtable], self.tables, from, to)?;
         for (key, record) in records.filter(|(_, record)| !record.is_empty()) {
             let is_superseded = loop {
                 let Some((source, (token, bytes, stored))) = live.first() else {
@@ -219,6 +264,7 @@ impl<D: Disk> LiveStore<'_, D> {
     }
 }
 
+/// Returns whether `live` has, or has replaced, every version in `record`.
 fn covers(live: &Siblings, record: &Siblings) -> bool {
     let mut joined = live.clone();
     joined.join(record);

@@ -4,13 +4,17 @@
 
 use std::borrow::Cow;
 use std::iter::Peekable;
+use std::sync::Arc;
 
 use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::storage::disk::Disk;
+use crate::store::storage::memory::keys_of;
 
 use super::error::LsmError;
+use super::memtable::Memtable;
+use super::sstable::Table;
 use super::sstable::cursor::Cursor;
 use super::{decode, encode, memtable, sharded_map};
 
@@ -108,6 +112,23 @@ impl Source<'_> {
 }
 
 impl<'a> Merge<'a> {
+    /// Merges `memtables`, given newest first, and `tables`, given oldest first, over the tokens `from` to
+    /// at least `to`.
+    pub(super) fn of_store(
+        disk: &impl Disk,
+        memtables: impl IntoIterator<Item = &'a Memtable>,
+        tables: &[Arc<Table>],
+        from: Token,
+        to: Token,
+    ) -> Result<Self, LsmError> {
+        let memory = memtables.into_iter();
+        let memory = memory.map(|table| table.range(keys_of(from, to)).peekable());
+        let tables = tables.iter().rev();
+        let tables = tables.map(|table| Cursor::new(table.clone(), from));
+        let sources = memory.map(Source::Memory).chain(tables.map(Source::Table));
+        Self::new(disk, sources.collect(), from)
+    }
+
     /// Positions each source at its first entry at or after `from`.
     pub(super) fn new(
         disk: &impl Disk,

@@ -15,9 +15,10 @@ use crate::store::storage::disk::log::{LogFormat, LogPosition};
 
 use super::error::Corruption;
 use super::manifest::{Listed, Manifest};
-use super::recovery::{decode_write, synced_length};
+use super::recovery::synced_length;
 use super::sstable::Table;
 use super::sstable::reader::BlockReader;
+use super::wal::decode_write;
 use super::{WAL, WAL_V1, sstable};
 
 /// The endings of the names of files that were set aside.

@@ -6,11 +6,8 @@
 use std::collections::{BTreeMap, btree_map};
 use std::sync::{Arc, OnceLock};
 
-use super::Lsm;
 use super::key_index::InlineKey;
 use crate::sorted::collect_tree;
-use crate::store::storage::KeyRange;
-use crate::store::storage::disk::Disk;
 
 /// The number of changed keys at which a clone stops sharing.
 const CHANGES_MAX: usize = 256;
@@ -103,17 +100,6 @@ pub(super) fn live_keys(
             }
         }
     })
-}
-
-impl<D: Disk> Lsm<D> {
-    /// Returns the keys in `range` that have a value, which may have expired. The engine must be in memory.
-    pub(crate) fn live_keys<'a>(
-        &'a self,
-        range: &KeyRange,
-    ) -> impl Iterator<Item = &'a [u8]> + use<'a, D> {
-        debug_assert!(self.is_in_memory());
-        self.memtable.live_keys(range)
-    }
 }
 
 #[cfg(test)]

@@ -3,13 +3,9 @@
 //! Slices grow as the engine falls behind. If that is not enough, every write does a share of the
 //! work, so that no single write has to wait for a whole job.
 
-use crate::store::storage::StorageEngine;
-use crate::store::storage::disk::Disk;
 use crate::store::storage::engine::ENTRY_COST_BYTES;
 
-use super::compaction::Job;
-use super::memtable::Memtable;
-use super::{Lsm, LsmError, TABLES_MAX};
+use super::{LsmSettings, TABLES_MAX};
 
 /// The most work, in bytes, that is quick enough to do in one call.
 pub(super) const SMALL_JOB_BYTES: u64 = 1 << 20;
@@ -21,49 +17,32 @@ const FLUSH_URGENCY: u64 = 8;
 /// byte is rewritten, so the backlog shrinks.
 const THROTTLE_FACTOR: u64 = 16;
 
-impl<D: Disk> Lsm<D> {
-    /// Returns the factor by which to enlarge slices of background work, or `None` if there is too
-    /// little work to hurry.
-    pub(crate) fn urgency(&self) -> Option<u64> {
-        let tables = self.tables.len() as u64 / TABLES_PER_URGENCY;
-        self.has_backlog()
-            .then(|| 1 + tables + self.flush_urgency())
-    }
+/// How close the engine is to stalling writes, for either of the two reasons.
+pub(super) struct Pressure {
+    tables: usize,
+    /// How close the memtable is to needing the place of the frozen one, up to [`FLUSH_URGENCY`].
+    flush: u64,
+}
 
-    /// Does background work for a write of `bytes` if the engine is halfway to a stall.
-    pub(super) fn throttle(&mut self, bytes: u64) -> Result<(), LsmError> {
-        let is_behind =
-            self.flush_urgency() >= FLUSH_URGENCY / 2 || self.tables.len() >= TABLES_MAX / 2;
-        if is_behind && self.has_backlog() {
-            self.work((bytes + ENTRY_COST_BYTES) * THROTTLE_FACTOR)?;
+impl Pressure {
+    /// `fill_bytes` is how much of its size limit the active memtable has used, if another is frozen.
+    pub(super) fn new(tables: usize, fill_bytes: Option<u64>, settings: &LsmSettings) -> Self {
+        let flush = fill_bytes.map_or(0, |bytes| bytes * FLUSH_URGENCY / settings.memtable_bytes);
+        Self {
+            tables,
+            flush: flush.min(FLUSH_URGENCY),
         }
-        Ok(())
     }
 
-    /// Returns how close the memtable is to needing the place of the frozen one.
-    fn flush_urgency(&self) -> u64 {
-        if self.frozen.is_none() {
-            return 0;
-        }
-        (self.fill_bytes() * FLUSH_URGENCY / self.settings.memtable_bytes).min(FLUSH_URGENCY)
+    /// Returns the factor by which to enlarge slices of background work.
+    pub(super) const fn urgency(&self) -> u64 {
+        1 + self.tables as u64 / TABLES_PER_URGENCY + self.flush
     }
 
-    fn has_backlog(&self) -> bool {
-        let jobs = self.job.iter().chain(&self.paused_jobs);
-        let inputs = jobs
-            .map(Job::inputs)
-            .chain(self.task.iter().map(|task| &task.inputs[..]));
-        let compacting: u64 = inputs.map(|inputs| self.table_bytes(inputs)).sum();
-        let flushing = self.frozen.as_deref().map_or(0, Memtable::bytes);
-        !self.garbage.is_empty()
-            || !self.leftovers.is_empty()
-            || compacting + flushing > SMALL_JOB_BYTES
-    }
-
-    /// Returns the total size of the live tables with these numbers.
-    pub(super) fn table_bytes(&self, numbers: &[u64]) -> u64 {
-        let tables = self.tables.iter();
-        let tables = tables.filter(|table| numbers.contains(&table.number()));
-        tables.map(|table| table.bytes()).sum()
+    /// Returns the bytes of background work that a write of `bytes` must do, if the engine is halfway to
+    /// a stall.
+    pub(super) fn throttle_budget(&self, bytes: u64) -> Option<u64> {
+        let is_behind = self.flush >= FLUSH_URGENCY / 2 || self.tables >= TABLES_MAX / 2;
+        is_behind.then(|| (bytes + ENTRY_COST_BYTES) * THROTTLE_FACTOR)
     }
 }

@@ -3,27 +3,32 @@
 
 use std::sync::Arc;
 
-use crate::codec::{Malformed, Reader};
+use crate::codec::Malformed;
 use crate::ring::TokenRange;
 use crate::ring::hash::{Token, token};
 use crate::sorted::SortedSet;
-use crate::store::model::pair::Key;
-use crate::store::model::version::Siblings;
+
 use crate::store::storage::disk::log::segment::Segment;
 use crate::store::storage::disk::log::{Log, LogFormat, LogPosition};
 use crate::store::storage::disk::{Disk, DiskError, ignore_full};
 
 use super::compaction::Job;
+use super::counts::Counts;
 use super::error::{Corruption, LsmError, Part};
 use super::garbage::Garbage;
-use super::leftovers::{LiveStore, SMALL_STORE_BYTES, TableCheck};
+use super::jobs::Jobs;
+use super::key_index::KeyIndex;
+use super::leftovers::{Leftovers, LiveStore, SMALL_STORE_BYTES};
 use super::locked::Locked;
 use super::manifest::{Listed, MANIFEST, Manifest, corruption};
-use super::memtable::{Entry, Memtable};
+use super::memtable::Memtable;
+use super::memtables::Memtables;
 use super::settings::LsmSettings;
 use super::space::{flush_bytes, has_space_for};
 use super::sstable::{self, Table};
-use super::{DeadBytes, KIND_WRITE, Lsm, Reclaim, Space, WAL, WAL_V1, quarantine};
+use super::tables::Tables;
+use super::wal::{WAL, WAL_V1, Wal, decode_write};
+use super::{Lsm, Reclaim, Space, quarantine};
 
 /// A report of the recovery that ran when the engine was opened.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -147,10 +152,10 @@ impl<D: Disk> Lsm<D> {
         };
         let found = Contents::read(&disk, safeguards)?;
         Ok(Self {
-            memtable: found.memtable,
-            tables: found.tables,
+            memtables: Memtables::new(found.memtable),
+            tables: Tables::new(found.tables, found.next_table),
             stopped: true,
-            ..empty(disk, LsmSettings::SMALL, WAL, Log::deferred(WAL, 0, 0))
+            ..empty(disk, LsmSettings::SMALL, Wal::unused())
         })
     }
 }
@@ -215,12 +220,7 @@ fn open<D: Disk>(
     } else {
         found.flush(&mut disk, log_format, &settings)
     };
-    let leftovers = found
-        .deferred
-        .iter()
-        .copied()
-        .map(TableCheck::new)
-        .collect();
+    let leftovers = Leftovers::new(&found.deferred);
     let mut replayed = None;
     let engine = match flushed {
         Ok((manifest, tables)) => {
@@ -230,10 +230,9 @@ fn open<D: Disk>(
             // After corruption, the saved counts would include records that are gone.
             replayed = damaged.is_empty().then_some((found.tables, found.memtable));
             Lsm {
-                tables,
-                next_table: manifest.next_table,
+                tables: Tables::new(tables, manifest.next_table),
                 recovery: found.recovery,
-                ..empty(disk, settings, log_format, log)
+                ..empty(disk, settings, Wal::new(log_format, log))
             }
         }
         Err(LsmError::Disk(DiskError::Full)) if may_keep_log => found.keep_log(disk, settings)?,
@@ -244,10 +243,18 @@ fn open<D: Disk>(
         ..engine
     };
     // On a full disk, the first write creates the file. Until then, the node can serve reads.
-    ignore_full(engine.log.create_file(&mut engine.disk))?;
-    engine.open_key_files();
-    if let Some((tables, memtable)) = replayed {
-        engine.restore_counts(&tables, &memtable);
+    ignore_full(engine.wal.create_file(&mut engine.disk))?;
+    *engine.keys.get_mut() = KeyIndex::open(&mut engine.disk, engine.tables.live());
+    if let Some((tables, memtable)) = replayed
+        && let Some(counts) = Counts::restore(
+            &mut engine.disk,
+            &tables,
+            &memtable,
+            engine.tables.live(),
+            &settings,
+        )
+    {
+        engine.counts = counts;
     }
     Ok(engine)
 }
@@ -472,58 +479,33 @@ impl Contents {
             offset: self.last_log_bytes,
         };
         Ok(Lsm {
-            memtable: self.memtable,
-            written_end: end,
-            synced_end: end,
-            first_log,
-            memtable_log: first_log,
-            logged,
-            tables: self.tables,
-            next_table: self.next_table,
+            memtables: Memtables::new(self.memtable),
+            tables: Tables::new(self.tables, self.next_table),
             recovery: self.recovery,
-            ..empty(disk, settings, format, log)
+            ..empty(
+                disk,
+                settings,
+                Wal::resume(format, log, first_log, logged, end),
+            )
         })
     }
 }
 
-/// Builds an engine without any data that appends to `log`.
-pub(super) fn empty<D>(disk: D, settings: LsmSettings, log_format: LogFormat, log: Log) -> Lsm<D> {
-    let first_log = log.number();
-    let start = LogPosition {
-        segment: first_log,
-        offset: 0,
-    };
+/// Builds an engine without any data that appends to `wal`.
+pub(super) fn empty<D>(disk: D, settings: LsmSettings, wal: Wal) -> Lsm<D> {
     Lsm {
-        log_format,
-        log,
-        written_end: start,
-        syncing: None,
-        synced_end: start,
         disk,
         settings,
-        memtable: Memtable::default(),
-        frozen: None,
-        first_log,
-        memtable_log: first_log,
-        logged: 0,
-        tables: Vec::new(),
-        next_table: 1,
-        corrupt_tables: SortedSet::new(),
-        job: None,
-        task: None,
-        paused_jobs: Vec::new(),
-        salvage_job: None,
-        garbage: Garbage::default(),
-        leftovers: Vec::new(),
-        counts: Default::default(),
+        wal,
+        memtables: Memtables::default(),
+        tables: Tables::default(),
         keys: Locked::default(),
-        dead: DeadBytes::default(),
+        counts: Counts::default(),
+        jobs: Jobs::default(),
+        garbage: Garbage::default(),
+        leftovers: Leftovers::default(),
         reclaim: Reclaim::default(),
         space: Space::UNLIMITED,
-        cache: Locked::default(),
-        lookups: Locked::default(),
-        written: 0,
-        durable: 0,
         stopped: false,
         recovery: Recovery::default(),
         encoded: Vec::new(),
@@ -606,20 +588,6 @@ pub(super) fn synced_length(segment: &Segment, next: Option<&Segment>) -> u64 {
     let next = next.filter(|next| !next.is_foreign());
     let recorded = next.and_then(Segment::previous);
     recorded.unwrap_or_else(|| segment.synced())
-}
-
-pub(super) fn decode_write(payload: &[u8]) -> Result<(Key, Entry), Malformed> {
-    let [KIND_WRITE, record @ ..] = payload else {
-        return Err(Malformed);
-    };
-    let mut reader = Reader::new(record);
-    let key = Key::new(reader.bytes()?).map_err(|_| Malformed)?;
-    let record = match reader.rest() {
-        [] => Siblings::default(),
-        bytes => Siblings::decode(bytes)?,
-    };
-    let bytes = reader.rest().len() as u64;
-    Ok((key, Entry { record, bytes }))
 }
 
 /// Builds a report of corruption that may affect any key.

@@ -4,11 +4,12 @@ use crate::store::storage::Work;
 use crate::store::storage::disk::log::segment::Segment;
 use crate::store::storage::disk::{Disk, DiskError};
 
-use super::Lsm;
 use super::error::{Corruption, LsmError, Part};
 use super::manifest::Manifest;
 use super::recovery::{synced_length, whole_ring_corruption};
 use super::sstable::{self, Table};
+use super::tables::Tables;
+use super::wal::Wal;
 
 /// The position of a scrub of the tables that is spread over several calls.
 #[derive(Clone, Copy, Debug)]
@@ -20,27 +21,34 @@ pub(crate) struct ScrubCursor {
     end: u64,
 }
 
-impl<D: Disk> Lsm<D> {
+/// Verifies an engine's files.
+pub(crate) struct Scrubber<'a, D> {
+    disk: &'a D,
+    wal: &'a Wal,
+    tables: &'a Tables,
+}
+
+impl<'a, D: Disk> Scrubber<'a, D> {
+    pub(super) const fn new(disk: &'a D, wal: &'a Wal, tables: &'a Tables) -> Self {
+        Self { disk, wal, tables }
+    }
+
     /// Returns a cursor before the first of the current tables.
-    pub(crate) const fn scrub_cursor(&self) -> ScrubCursor {
+    pub(crate) const fn cursor(&self) -> ScrubCursor {
         ScrubCursor {
             table: 0,
             block: None,
-            end: self.next_table,
+            end: self.tables.next_number(),
         }
     }
 
     /// Verifies about `budget` bytes of tables. After an error, the cursor is past its cause.
     ///
     /// Tables that a compaction has replaced in the meantime were verified when it read them.
-    pub(crate) fn scrub_step(
-        &self,
-        cursor: &mut ScrubCursor,
-        mut budget: u64,
-    ) -> Result<Work, LsmError> {
+    pub(crate) fn step(&self, cursor: &mut ScrubCursor, mut budget: u64) -> Result<Work, LsmError> {
         while budget > 0 {
             let remaining = cursor.table..cursor.end;
-            let tables = self.tables.iter();
+            let tables = self.tables.live().iter();
             let tables = tables.filter(|table| remaining.contains(&table.number()));
             let Some(table) = tables.min_by_key(|table| table.number()) else {
                 return Ok(Work::Idle);
@@ -58,7 +66,7 @@ impl<D: Disk> Lsm<D> {
                 _ => (table.number() + 1, None),
             };
             let bytes = match block {
-                Some(block) => table.read_block(&self.disk, block)?.len() as u64,
+                Some(block) => table.read_block(self.disk, block)?.len() as u64,
                 // The index and the filter can be large, so they take a whole slice.
                 None => self.reopen(table).map(|()| budget)?,
             };
@@ -69,9 +77,9 @@ impl<D: Disk> Lsm<D> {
 
     /// Verifies a table's footer, index and filter, and that its file has not been replaced.
     fn reopen(&self, table: &Table) -> Result<(), LsmError> {
-        let reopened = Table::open(&self.disk, table.number())?;
-        if self.identifies_files() {
-            reopened.identify(&self.disk, Some(table.id()))?;
+        let reopened = Table::open(self.disk, table.number())?;
+        if self.wal.identifies_files() {
+            reopened.identify(self.disk, Some(table.id()))?;
         }
         Ok(())
     }
@@ -79,36 +87,31 @@ impl<D: Disk> Lsm<D> {
     /// Reads a block that was reported as corrupt again, and returns whether it passes its checks. It
     /// counts as intact if its table is no longer in use.
     pub(crate) fn is_block_intact(&self, block: &Corruption) -> Result<bool, DiskError> {
-        let number = sstable::number_of(&block.file);
-        let table = self.tables.iter().find(|t| Some(t.number()) == number);
+        let table = self.tables.in_file(&block.file);
         table.map_or(Ok(true), |table| {
-            table.is_block_intact(&self.disk, block.offset)
+            table.is_block_intact(self.disk, block.offset)
         })
     }
 
     /// Fails if the file `name` exists and is unreadable as a whole.
     pub(crate) fn check_readable(&self, name: &str) -> Result<(), DiskError> {
-        match sstable::check_readable(&self.disk, name) {
+        match sstable::check_readable(self.disk, name) {
             Err(DiskError::Missing { .. }) => Ok(()),
             checked => checked,
         }
     }
 
-    /// Verifies the manifest, the log and all tables, and returns the corruption found. O(bytes).
-    ///
-    /// # Errors
-    ///
-    /// Returns [`LsmError::Disk`] if a file cannot be read. Corruption is not treated as an error.
-    pub fn scrub(&self) -> Result<Vec<Corruption>, LsmError> {
+    /// Verifies the manifest, the log and all tables, and returns the corruption found.
+    pub(super) fn verify_all(&self) -> Result<Vec<Corruption>, LsmError> {
         let mut found = Vec::new();
-        collect_corruption(&mut found, Manifest::read(&self.disk))?;
-        for number in self.first_log..=self.log.number() {
-            let segment = Segment::read(&self.disk, self.log_format, number)?;
-            let is_active = number == self.log.number();
+        collect_corruption(&mut found, Manifest::read(self.disk))?;
+        for number in self.wal.first_segment()..=self.wal.active().number() {
+            let segment = Segment::read(self.disk, self.wal.format(), number)?;
+            let is_active = number == self.wal.active().number();
             let synced = if is_active {
-                self.log.synced()
+                self.wal.active().synced()
             } else {
-                let next = Segment::read(&self.disk, self.log_format, number + 1)?;
+                let next = Segment::read(self.disk, self.wal.format(), number + 1)?;
                 synced_length(&segment, Some(&next))
             };
             let damaged = segment.scan(synced).corrupt.into_iter();
@@ -116,10 +119,10 @@ impl<D: Disk> Lsm<D> {
                 damaged.map(|offset| whole_ring_corruption(segment.file(), offset, Part::Record)),
             );
         }
-        for table in &self.tables {
+        for table in self.tables.live() {
             collect_corruption(&mut found, self.reopen(table))?;
             for index in 0..table.blocks() {
-                collect_corruption(&mut found, table.read_block(&self.disk, index))?;
+                collect_corruption(&mut found, table.read_block(self.disk, index))?;
             }
         }
         Ok(found)

@@ -4,16 +4,12 @@
 //! and puts are refused while the free space is less than the largest table plus a few *margins*. A
 //! margin is what a job leaves free for the log, the journal and the manifest.
 
-use std::ops::Range;
-use std::sync::Arc;
-
 use crate::store::storage::disk::Disk;
 use crate::store::storage::disk::log::PREALLOCATION_BYTES_MAX;
 
 use super::compaction::Job;
 use super::memtable::Memtable;
-use super::sstable::Table;
-use super::{Lsm, LsmSettings, StorageEngine, WAL, ballast};
+use super::{LsmSettings, ballast};
 
 /// A table may grow to the engine's capacity divided by this. The capacity is the space that the
 /// engine uses or could use.
@@ -34,11 +30,22 @@ pub(super) struct Space {
     /// Bytes of puts accepted since.
     accepted: u64,
     /// How much of the free space puts may take.
-    pub(super) headroom: u64,
+    headroom: u64,
     /// Whether puts are refused.
-    pub(super) is_low: bool,
-    pub(super) table_bytes_max: u64,
+    is_low: bool,
+    table_bytes_max: u64,
     is_ballast_growing: bool,
+}
+
+/// The sizes from which a [`Space`] follows, in bytes.
+pub(super) struct Measurement {
+    /// The disk's free space, less what the next sync will write.
+    pub(super) available: u64,
+    /// The output of unfinished jobs.
+    pub(super) job_bytes: u64,
+    pub(super) stored_bytes: u64,
+    /// What the largest flush or rewrite of a table would take.
+    pub(super) largest_table_bytes: u64,
 }
 
 impl Space {
@@ -60,134 +67,98 @@ impl Space {
     pub(super) const fn needs_tick(&self) -> bool {
         self.is_low || self.is_ballast_growing
     }
-}
 
-impl<D: Disk> Lsm<D> {
-    /// Returns whether puts are refused to save the remaining space for deletes.
-    pub(crate) const fn is_low_on_space(&self) -> bool {
-        self.space.is_low
+    /// Returns whether puts are refused.
+    pub(super) const fn is_low(&self) -> bool {
+        self.is_low
     }
 
-    /// Returns the size of a file that would leave the reserve untouched, or `None` if space is low.
-    pub(crate) fn room_for_file(&mut self) -> Option<u64> {
-        self.measure_space();
-        (!self.space.is_low).then_some(self.space.headroom)
+    /// Returns how much of the free space puts may take.
+    pub(super) const fn headroom(&self) -> u64 {
+        self.headroom
     }
 
-    /// Returns whether the caller may write `bytes` of new values. The engine itself accepts any
-    /// write, because it cannot tell a put from a delete.
-    pub(crate) fn admit(&mut self, bytes: u64) -> bool {
-        let margin = margin(&self.settings);
-        self.space.accepted += bytes;
-        // Measuring takes a system call, so it is rare while there is room. When space is low,
-        // every put measures, to notice at once that some has been freed.
-        if self.space.is_low || self.space.accepted >= margin / MEASUREMENTS_PER_MARGIN {
-            self.measure_space();
-        }
-        let fits = |available| bytes + margin <= available;
-        !self.space.is_low && self.space.available.is_none_or(fits)
+    /// Returns the size up to which a table can still be rewritten on this disk.
+    pub(super) const fn table_bytes_max(&self) -> u64 {
+        self.table_bytes_max
     }
 
-    /// Returns whether `bytes` of values that [`Self::admit`] has just refused would fit in the reserve.
-    pub(crate) fn fits_in_reserve(&self, bytes: u64) -> bool {
-        let needed = bytes + UNTOUCHED_MARGINS * margin(&self.settings);
-        self.space.available.is_none_or(|free| needed <= free)
-    }
-
-    pub(super) fn measure_space(&mut self) {
-        let margin = margin(&self.settings);
-        let Some(available) = ballast::release_if_needed(&mut self.disk, &self.settings) else {
-            self.space = Space::UNLIMITED;
-            return;
-        };
-        // These writes have been accepted, and the next sync needs room for them.
-        let available = available.saturating_sub(self.log.buffered_bytes());
+    pub(super) fn update(&mut self, measured: &Measurement, settings: &LsmSettings) {
+        let (available, margin) = (measured.available, margin(settings));
         // An unfinished job's output will replace its input, so that space is only borrowed.
-        let jobs = self.job.iter().chain(&self.paused_jobs);
-        let outputs = jobs.map(|job| job.file_bytes());
-        let outputs = outputs.chain(self.task.iter().map(|task| task.file_bytes));
-        let free = available + outputs.sum::<u64>();
-        let share = (free + self.stats().bytes) / TABLES_PER_CAPACITY;
+        let free = available + measured.job_bytes;
+        let share = (free + measured.stored_bytes) / TABLES_PER_CAPACITY;
         // A table from a time when the disk had more room must not claim most of what is left.
-        let largest = self.largest_table_bytes().min(2 * share);
+        let largest = measured.largest_table_bytes.min(2 * share);
         let reserved = largest + RESERVED_MARGINS * margin;
         // Without this, a disk near the limit would alternate between accepting and refusing puts.
-        let hysteresis = if self.space.is_low { margin } else { 0 };
+        let hysteresis = if self.is_low { margin } else { 0 };
         let is_low = free < reserved + hysteresis || available < UNTOUCHED_MARGINS * margin;
-        self.space = Space {
+        *self = Self {
             available: Some(available),
             accepted: 0,
             headroom: if is_low { 0 } else { free - reserved },
             is_low,
             table_bytes_max: share.max(margin),
-            ..self.space
+            ..*self
         };
     }
 
-    /// Returns the space that the largest flush or rewrite of a table would take.
-    pub(crate) fn largest_table_bytes(&self) -> u64 {
-        let memtables = self
-            .frozen
-            .as_deref()
-            .into_iter()
-            .chain([&self.memtable])
-            .map(flush_bytes);
-        // A key file is written twice, as sorted runs and merged.
-        let key_bytes = |table: &Table| 2 * self.keys.read().file_bytes(table.number());
-        let tables = self.tables.iter();
-        let tables = tables.map(|table| self.rewritten_bytes(table) + key_bytes(table));
-        memtables.chain(tables).max().unwrap_or(0)
+    /// Counts a put of `bytes`. Returns whether to measure again before deciding on it.
+    pub(super) fn count_put(&mut self, bytes: u64, settings: &LsmSettings) -> bool {
+        self.accepted += bytes;
+        // Measuring takes a system call, so it is rare while there is room. When space is low,
+        // every put measures, to notice at once that some has been freed.
+        self.is_low || self.accepted >= margin(settings) / MEASUREMENTS_PER_MARGIN
     }
 
-    /// Moves the size of the ballast a step towards what suits the live data.
-    pub(super) fn adjust_ballast(&mut self) {
-        let Some(available) = self.space.available else {
-            return;
-        };
-        let spare = available
-            .min(self.space.headroom)
-            .saturating_sub(margin(&self.settings));
-        let live = self.live_bytes();
-        // The ballast is optional, and a failing disk also fails the next write that matters.
-        let is_growing = ballast::adjust(&mut self.disk, live, spare, &self.settings);
-        self.space.is_ballast_growing = is_growing.unwrap_or(false);
+    /// Returns whether there is room for `bytes` of new values.
+    pub(super) fn admits(&self, bytes: u64, settings: &LsmSettings) -> bool {
+        !self.is_low && self.has_free(bytes + margin(settings))
     }
 
-    /// Returns whether the log may preallocate. Zeros would add to what a refill writes, and take
-    /// space from a disk that is nearly full.
-    pub(super) fn may_preallocate(&self) -> bool {
-        let has_current_log = self.log_format.suffix == WAL.suffix;
-        let has_room = self.space.headroom >= 4 * PREALLOCATION_BYTES_MAX;
-        has_current_log && has_room && !self.reclaim.is_bulk_loading
+    /// Returns whether `bytes` of values would fit if they could use the reserve.
+    pub(super) fn fits_in_reserve(&self, bytes: u64, settings: &LsmSettings) -> bool {
+        self.has_free(bytes + UNTOUCHED_MARGINS * margin(settings))
     }
 
-    pub(super) fn has_space_to_flush(&self, memtable: &Memtable) -> bool {
-        has_space_for(self.space.available, flush_bytes(memtable), &self.settings)
+    /// Returns whether there is room for a job that writes `bytes`.
+    pub(super) fn fits_job(&self, bytes: u64, settings: &LsmSettings) -> bool {
+        has_space_for(self.available, bytes, settings)
     }
 
-    /// Returns whether a compaction of these tables may start. A single table does not grow, so it
-    /// may be of any size.
-    pub(super) fn may_compact(&self, run: Range<usize>) -> bool {
-        let inputs = &self.tables[run];
-        let bytes = inputs.iter().map(|table| self.rewritten_bytes(table)).sum();
-        let has_allowed_size = inputs.len() == 1 || bytes <= self.space.table_bytes_max;
-        let fits = has_space_for(self.space.available, bytes, &self.settings);
-        has_allowed_size && fits && !self.reclaim.is_paused()
+    /// Returns whether the log's preallocated zeros would take no space that is needed.
+    pub(super) const fn fits_preallocation(&self) -> bool {
+        self.headroom >= 4 * PREALLOCATION_BYTES_MAX
     }
 
     /// Returns whether `job` has taken space that the log needs, because the disk has filled since
     /// the job started.
-    pub(super) fn is_crowding(&self, job: &Job) -> bool {
-        let needed = margin(&self.settings).min(job.file_bytes()) / 2;
-        self.space.available.is_some_and(|left| left < needed)
+    pub(super) fn is_crowded_by(&self, job: &Job, settings: &LsmSettings) -> bool {
+        !self.has_free(margin(settings).min(job.file_bytes()) / 2)
     }
 
-    /// Estimates the length of a table's file without its dead entries.
-    pub(super) fn rewritten_bytes(&self, table: &Arc<Table>) -> u64 {
-        let dead = self.dead.in_tables(std::slice::from_ref(table));
-        let overhead = table.bytes().saturating_sub(table.stored_bytes()) / table.entries().max(1);
-        let dead = dead.bytes + dead.entries * overhead;
-        table.bytes().saturating_sub(dead)
+    /// Moves the size of the ballast a step towards what suits the live data.
+    pub(super) fn adjust_ballast(
+        &mut self,
+        disk: &mut impl Disk,
+        live_bytes: u64,
+        settings: &LsmSettings,
+    ) {
+        let Some(available) = self.available else {
+            return;
+        };
+        let spare = available
+            .min(self.headroom)
+            .saturating_sub(margin(settings));
+
+        // The ballast is optional, and a failing disk also fails the next write that matters.
+        let is_growing = ballast::adjust(disk, live_bytes, spare, settings);
+        self.is_ballast_growing = is_growing.unwrap_or(false);
+    }
+
+    fn has_free(&self, bytes: u64) -> bool {
+        self.available.is_none_or(|available| bytes <= available)
     }
 }
 
@@ -197,7 +168,7 @@ pub(crate) fn margin(settings: &LsmSettings) -> u64 {
 }
 
 /// Returns free space with which an engine accepts values until it has grown to `stored` bytes, even if
-/// it has refused some before. `largest` is its present [largest table](Lsm::largest_table_bytes), and
+/// it has refused some before. `largest` is its present [largest table](super::Lsm::largest_table_bytes), and
 /// `capacity` does not include the result.
 pub(crate) fn reserve_after_growth(
     largest: u64,
@@ -205,7 +176,7 @@ pub(crate) fn reserve_after_growth(
     capacity: u64,
     settings: &LsmSettings,
 ) -> u64 {
-    // Both limits in `measure_space` are shares of a total that includes the reserve itself.
+    // Both limits in `Space::update` are shares of a total that includes the reserve itself.
     let merged = capacity / (TABLES_PER_CAPACITY - 1);
     let margins = (RESERVED_MARGINS + 1) * margin(settings);
     let claim_max = (stored + margins) / (TABLES_PER_CAPACITY / 2 - 1);

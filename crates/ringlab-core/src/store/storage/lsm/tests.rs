@@ -5,6 +5,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::collections::BTreeMap;
 
+use super::compaction::Job;
 use super::sstable::writer::TableWriter;
 use super::*;
 use crate::store::model::pair::Value;
@@ -27,18 +28,18 @@ const LOG_ONLY: LsmSettings = LsmSettings {
 impl<D: Disk> Lsm<D> {
     /// Writes a table in which `key` has a valid checksum but an undecodable record.
     pub(crate) fn inject_malformed(&mut self, key: &Key) {
-        if self.memtable.len() > 0 {
+        if self.memtables.active().len() > 0 {
             self.freeze().unwrap();
             settle(self);
         }
-        let number = self.allocate_table_number();
+        let number = self.tables.allocate_number();
         let writer = TableWriter::create(&mut self.disk, number, 1, &self.settings);
         let mut writer = writer.unwrap();
         let added = writer.add(&mut self.disk, key.token(), key.bytes(), b"garbage");
         added.unwrap();
         self.freeze().unwrap();
         let from = compaction::JobInput::Memtable(None);
-        self.job = Some(Job::new(writer, from));
+        self.jobs.start(Job::new(writer, from));
         settle(self);
     }
 }
@@ -166,10 +167,10 @@ fn applies_and_validates_new_settings() {
         ..TINY
     };
     lsm.set_settings(larger).unwrap();
-    let before = lsm.tables.last().unwrap().blocks();
+    let before = lsm.tables.live().last().unwrap().blocks();
     write(&mut lsm, 0..200);
     settle(&mut lsm);
-    let after: usize = lsm.tables.iter().map(|table| table.blocks()).sum();
+    let after: usize = lsm.tables.live().iter().map(|table| table.blocks()).sum();
     assert!(
         before > 1 && after == lsm.tables(),
         "{before} blocks, then {after}"
@@ -257,17 +258,17 @@ fn flush_preempts_compaction() {
     for _ in 0..TINY.merge_width {
         write(&mut lsm, 0..200);
         lsm.freeze().unwrap();
-        while lsm.frozen.is_some() {
+        while lsm.memtables.frozen().is_some() {
             lsm.work(u64::MAX).unwrap();
         }
     }
     assert_eq!(lsm.work(1).unwrap(), Work::More);
-    assert!(lsm.job.as_ref().is_some_and(Job::is_merge));
+    assert!(lsm.jobs.current().is_some_and(Job::is_merge));
     lsm.set_settings(TINY).unwrap();
     let state = write(&mut lsm, 0..250).pop().unwrap();
-    assert!(!lsm.paused_jobs.is_empty(), "the compaction is paused");
+    assert!(!lsm.jobs.paused().is_empty(), "the compaction is paused");
     settle(&mut lsm);
-    assert!(lsm.paused_jobs.is_empty() && lsm.tables() <= 4);
+    assert!(lsm.jobs.paused().is_empty() && lsm.tables() <= 4);
     assert_eq!(content(&lsm).unwrap(), state);
 }
 
@@ -280,10 +281,10 @@ fn reports_and_erases_malformed_record() {
     let malformed = LsmError::Malformed(key.token());
     assert_eq!(lsm.get(&key).unwrap_err(), malformed);
     assert_eq!(content(&lsm).unwrap_err(), malformed);
-    let before = lsm.written;
+    let before = lsm.wal.written();
     lsm.erase_malformed(crate::ring::hash::Token(key.token().0 + 1))
         .unwrap();
-    assert_eq!(lsm.written, before, "valid records are kept");
+    assert_eq!(lsm.wal.written(), before, "valid records are kept");
     lsm.erase_malformed(key.token()).unwrap();
     let [kept]: [String; 1] = lsm.set_aside_files().unwrap().try_into().unwrap();
     let kept = lsm.disk.read_all(&kept).unwrap();
@@ -301,7 +302,7 @@ fn small_compactions_overtake_large_one() {
     let flush = |lsm: &mut Lsm<MemoryDisk>, keys| {
         let state = write(lsm, keys).pop();
         lsm.freeze().unwrap();
-        while lsm.frozen.is_some() {
+        while lsm.memtables.frozen().is_some() {
             lsm.work(u64::MAX).unwrap();
         }
         state.unwrap()
@@ -310,7 +311,7 @@ fn small_compactions_overtake_large_one() {
         flush(&mut lsm, 0..200);
     }
     lsm.work(1).unwrap();
-    let inputs = |lsm: &Lsm<MemoryDisk>| lsm.job.as_ref().map(|job| job.inputs().to_vec());
+    let inputs = |lsm: &Lsm<MemoryDisk>| lsm.jobs.current().map(|job| job.inputs().to_vec());
     let large = inputs(&lsm);
     let mut state = BTreeMap::new();
     for _ in 0..TINY.merge_width {
@@ -319,11 +320,11 @@ fn small_compactions_overtake_large_one() {
     lsm.work(1).unwrap();
     let small = inputs(&lsm);
     assert!(
-        large < small && lsm.paused_jobs.len() == 1,
+        large < small && lsm.jobs.paused().len() == 1,
         "{small:?} after {large:?}"
     );
     settle(&mut lsm);
-    assert!(lsm.paused_jobs.is_empty() && lsm.tables() <= 4);
+    assert!(lsm.jobs.paused().is_empty() && lsm.tables() <= 4);
     assert_eq!(content(&lsm).unwrap(), state);
 }
 
@@ -343,13 +344,13 @@ fn limits_segment_count() {
     }
     let names = lsm.disk.list().unwrap();
     let segments = names.iter().filter(|name| name.ends_with(".wal")).count() as u64;
-    assert_eq!(segments, SEGMENTS_MAX + 1);
+    assert_eq!(segments, wal::SEGMENTS_MAX + 1);
     // The active segment stays bounded even if the memtable does not grow.
     let key = Key::new(b"left-pad").unwrap();
     for _ in 0..10_000 {
         lsm.put(&key, &Siblings::preloaded(value.clone())).unwrap();
     }
-    let bytes = lsm.log.bytes();
+    let bytes = lsm.wal.active().bytes();
     assert!(
         bytes < (LOG_SIZE_FACTOR_MAX + 1) << 20,
         "{bytes} bytes in one file"

@@ -116,7 +116,7 @@ impl KeyFile {
         first.saturating_sub(1)..range.end.as_deref().map_or(blocks.len(), below)
     }
 
-    pub(super) fn read_block(
+    pub(crate) fn read_block(
         &self,
         disk: &impl Disk,
         index: usize,

@@ -7,10 +7,13 @@ use crate::ring::hash::{Token, token};
 use crate::store::model::pair::Key;
 use crate::store::storage::disk::Disk;
 use crate::store::storage::engine::ENTRY_COST_BYTES;
+use crate::store::storage::lsm::LsmError;
+use crate::store::storage::lsm::locked::Locked;
+use crate::store::storage::lsm::memtables::Memtables;
 use crate::store::storage::lsm::pacing::SMALL_JOB_BYTES;
 use crate::store::storage::lsm::sstable::Table;
 use crate::store::storage::lsm::sstable::cursor::Cursor;
-use crate::store::storage::lsm::{Lsm, LsmError};
+use crate::store::storage::lsm::tables::Tables;
 use crate::store::storage::{
     KeyBuffer, KeyMerge, KeyPage, KeyRange, KeySource, Lookahead, RangeSet, Summary, Wait, boundary,
 };
@@ -70,12 +73,33 @@ impl KeySource for Source<'_> {
     }
 }
 
-impl<D: Disk> Lsm<D> {
-    /// Returns the first `limit` keys that have a value in `range` and `tokens`, or about `budget` bytes
-    /// of them. It examines at least one key, and reads no record. O((tables + keys examined) x log keys).
-    ///
-    /// Returns `None` instead of a wait that is not allowed, and while the keys of a table are
-    /// unavailable, as when its key file is being written again.
+/// What a listing reads.
+pub(in crate::store::storage::lsm) struct KeyReader<'a, D> {
+    disk: &'a D,
+    memtables: &'a Memtables,
+    tables: &'a Tables,
+    keys: &'a Locked<KeyIndex>,
+    cache_bytes: u64,
+}
+
+impl<'s, D: Disk> KeyReader<'s, D> {
+    pub(in crate::store::storage::lsm) const fn new(
+        disk: &'s D,
+        memtables: &'s Memtables,
+        tables: &'s Tables,
+        keys: &'s Locked<KeyIndex>,
+        cache_bytes: u64,
+    ) -> Self {
+        Self {
+            disk,
+            memtables,
+            tables,
+            keys,
+            cache_bytes,
+        }
+    }
+
+    /// See [`Lsm::first_keys`](crate::store::storage::Lsm::first_keys).
     pub(crate) fn first_keys(
         &self,
         range: &KeyRange,
@@ -168,21 +192,22 @@ impl<D: Disk> Lsm<D> {
         range: &KeyRange,
         wait: Wait,
     ) -> Result<KeyMerge<Source<'a>>, Failure> {
-        if self.is_in_memory() {
+        if !self.disk.has_files() {
+            let memtable = self.memtables.active();
             let summarize = |key: &'a [u8]| {
-                let record = self.memtable.get(&Key::new(key).ok()?)?;
+                let record = memtable.get(&Key::new(key).ok()?)?;
                 Some((key, Summary::of(record)))
             };
-            let keys: Entries<'a> = Box::new(self.live_keys(range).filter_map(summarize));
+            let keys: Entries<'a> = Box::new(memtable.live_keys(range).filter_map(summarize));
             let source = Source::Memory(Lookahead::new(keys));
             return Ok(KeyMerge::new(vec![source], range));
         }
         let mut sources = Vec::with_capacity(self.tables.len() + 2);
-        for memtable in [&self.memtable].into_iter().chain(self.frozen.as_deref()) {
+        for memtable in self.memtables.newest_first() {
             let keys = memtable.summaries(range, wait).ok_or(Failure::WouldWait)?;
             sources.push(Source::memory(keys, range));
         }
-        for table in self.tables.iter().rev() {
+        for table in self.tables.live().iter().rev() {
             let number = table.number();
             sources.push(if let Some(file) = index.files.get(&number) {
                 let read = |file: &KeyFile, block| self.key_block(file, block, wait);
@@ -215,15 +240,9 @@ impl<D: Disk> Lsm<D> {
         })
     }
 
-    /// Returns a block of a key file, reading and caching it on a miss.
     fn key_block(&self, file: &KeyFile, index: usize, wait: Wait) -> Result<Arc<[u8]>, Unusable> {
-        if let Some(cached) = self.cache.read().get(file, index) {
-            return Ok(cached.bytes());
-        }
-        let block = file.read_block(&self.disk, index, wait)?;
-        let mut cache = self.cache.write();
-        cache.insert(file, index, block.clone(), self.settings.cache_bytes);
-        Ok(block)
+        self.tables
+            .key_block(self.disk, file, index, wait, self.cache_bytes)
     }
 
     /// Keeps the keys of a table without a key file in memory. Returns `None` if they are unavailable.
@@ -232,7 +251,7 @@ impl<D: Disk> Lsm<D> {
         if self.keys.read().lost.contains(&table.number()) && table.bytes() > SMALL_JOB_BYTES {
             return None;
         }
-        let keys = sorted_keys(&self.disk, table).ok()?;
+        let keys = sorted_keys(self.disk, table).ok()?;
         let mut index = self.keys.write();
         index.in_memory.insert(table.number(), keys.into());
         Some(())

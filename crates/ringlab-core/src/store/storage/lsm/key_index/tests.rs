@@ -12,6 +12,7 @@ use super::*;
 use crate::property::holds;
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::version::{Dot, Siblings};
+use crate::store::storage::Lsm;
 use crate::store::storage::conformance::TINY;
 use crate::store::storage::disk::MemoryDisk;
 use crate::store::storage::key_range::has_value;
@@ -245,7 +246,7 @@ fn the_key_file_of_another_table_is_not_used() {
         panic!("one flush makes one table");
     };
     *engine.disk.file_mut(name).unwrap() = other.disk.read_all(name).unwrap();
-    assert!(KeyFile::open(&engine.disk, &engine.tables[0]).is_err());
+    assert!(KeyFile::open(&engine.disk, &engine.tables.live()[0]).is_err());
 }
 
 #[test]

@@ -39,7 +39,7 @@ fn try_count_unreadable(lsm: &Lsm<MemoryDisk>, state: &Content) -> Result<usize,
 fn helper_detects_silent_corruption() {
     let (lsm, state) = settled();
     let mut disk = lsm.disk.clone();
-    for table in &lsm.tables {
+    for table in lsm.tables.live() {
         let blocks: Vec<Corruption> = (0..table.blocks()).map(|at| table.corruption(at)).collect();
         for pair in blocks.windows(2) {
             let (offset, end) = (pair[0].offset, pair[1].offset);
@@ -156,7 +156,12 @@ fn detects_misdirected_writes() {
     let disk = lsm.into_disk();
     let name = largest_file(&disk, ".table");
     let lsm = Lsm::open(disk.clone(), TINY).unwrap();
-    let table = lsm.tables.iter().max_by_key(|table| table.bytes()).unwrap();
+    let table = lsm
+        .tables
+        .live()
+        .iter()
+        .max_by_key(|table| table.bytes())
+        .unwrap();
     let corruption: Vec<Corruption> = (0..2).map(|at| table.corruption(at)).collect();
     let (from, to) = (corruption[0].offset as usize, corruption[1].offset as usize);
     let mut misdirected = disk.clone();

@@ -85,6 +85,6 @@ fn a_corrupt_block_does_not_make_an_upgraded_table_foreign() {
 fn a_scrub_finds_a_table_that_was_replaced_while_in_use() {
     let mut lsm = open(history(1, Some(1)), Some(3));
     let name = replace(lsm.disk_mut(), &history(2, Some(2)), ".table");
-    let found = lsm.scrub_step(&mut lsm.scrub_cursor(), u64::MAX);
+    let found = lsm.scrubber().step(&mut lsm.scrubber().cursor(), u64::MAX);
     assert_eq!(found, Err(Corruption::foreign_file(name).into()));
 }

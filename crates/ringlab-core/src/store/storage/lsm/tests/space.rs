@@ -325,7 +325,7 @@ fn torn_log_is_continued_on_a_full_disk() {
     for run in 0..3 {
         log(&mut lsm, run, &sized(100));
         let expected = content(&lsm).unwrap();
-        let log = WAL.file_name(lsm.log.number());
+        let log = WAL.file_name(lsm.wal.active().number());
         lsm.disk.append(&log, &[9; 30]).unwrap();
         lsm.disk.capacity = 0;
         // The second recovery finds the empty segment that the first one created.
@@ -362,7 +362,9 @@ fn every_loss_of_synced_log_is_reported() {
     let mut lsm = create(1 << 30, settings);
     (0..8).for_each(|number| log(&mut lsm, number, &sized(300)));
     let watermark = Some(lsm.watermark());
-    let logs: Vec<_> = (1..=lsm.log.number()).map(|n| WAL.file_name(n)).collect();
+    let logs: Vec<_> = (1..=lsm.wal.active().number())
+        .map(|n| WAL.file_name(n))
+        .collect();
     assert!(logs.len() > 1);
     let is_reported =
         |disk, watermark| !open(disk, watermark, settings).recovery.damaged.is_empty();

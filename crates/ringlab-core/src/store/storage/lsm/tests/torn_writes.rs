@@ -13,9 +13,9 @@ fn log() -> (MemoryDisk, String, usize, Vec<Content>) {
     let mut lsm = Lsm::open(MemoryDisk::default(), LOG_ONLY).unwrap();
     let mut states = write(&mut lsm, 0..10);
     lsm.sync().unwrap();
-    let synced = lsm.log.synced() as usize;
+    let synced = lsm.wal.active().synced() as usize;
     states.extend(write(&mut lsm, 10..20).into_iter().skip(1));
-    lsm.log.write_out(&mut lsm.disk).unwrap();
+    lsm.wal.write_out(&mut lsm.disk).unwrap();
     let disk = lsm.into_disk();
     let name = largest_file(&disk, ".wal");
     (disk, name, synced, states)
@@ -129,7 +129,7 @@ fn detects_missing_and_truncated_segments() {
     let mut lsm = Lsm::open(MemoryDisk::default(), settings).unwrap();
     write(&mut lsm, 0..100);
     lsm.sync().unwrap();
-    let (format, watermark) = (lsm.log_format, lsm.watermark());
+    let (format, watermark) = (lsm.wal.format(), lsm.watermark());
     let disk = lsm.into_disk();
     let logs: Vec<String> = disk
         .list()
