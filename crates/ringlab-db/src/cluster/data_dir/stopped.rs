@@ -45,26 +45,20 @@ impl StoppedNode {
         for (parent, is_removed) in [(path.to_owned(), false), (path.join(REMOVED), true)] {
             for name in list(&parent)? {
                 if let Some(id) = id_in(&name) {
-                    let node = Self::new(parent.join(name), Some(id), manifest.as_ref());
+                    let mut node = Self::new(parent.join(name), Some(id), manifest.as_ref());
                     let is_unissued = manifest.as_ref().is_some_and(|all| id.0 >= all.next_id);
-                    let is_leftover = is_unissued && holds_node(&node.path);
-                    nodes.push(Self {
-                        is_removed,
-                        is_leftover,
-                        ..node
-                    });
+                    node.is_removed = is_removed;
+                    node.is_leftover = is_unissued && holds_node(&node.path);
+                    nodes.push(node);
                 }
             }
         }
         nodes.sort_by_key(|node| (node.is_removed, node.id));
-        // Restoring every node rolls the cluster back, as it does at a start.
-        let mut members = nodes
-            .iter()
-            .filter(|node| !node.is_removed && !node.is_leftover);
-        if members.all(|node| node.is_stale && node.contacts.len() < 2) {
-            let restored = |node: &&mut Self| stamp::is_whole_copy(&node.path);
-            for node in nodes.iter_mut().filter(restored) {
-                node.is_stale = false;
+        if is_rolled_back(&nodes) {
+            // No member has newer data, so the copies are now the cluster's state, as they would be at
+            // a start. One that is incomplete stays stale, because it may lack acknowledged writes.
+            for node in &mut nodes {
+                node.is_stale &= !stamp::is_whole_copy(&node.path);
             }
         }
         Ok(nodes)
@@ -84,8 +78,19 @@ impl StoppedNode {
             let mut others = other.contacts.iter();
             others.any(|other| (other.id, other.instance) == (own.id, own.instance))
         };
-        let have_peers = !self.contacts.is_empty() && !other.contacts.is_empty();
-        have_peers && !self.contacts.iter().any(is_shared)
+        // Without both foundings, two nodes of one cluster still know a member in common.
+        let have_contacts = !self.contacts.is_empty() && !other.contacts.is_empty();
+        have_contacts && !self.contacts.iter().any(is_shared)
+    }
+
+    /// Returns whether the manifest beside it counts it as a node of the cluster.
+    const fn is_member(&self) -> bool {
+        !self.is_removed && !self.is_leftover
+    }
+
+    /// Returns whether the cluster has nodes in other processes. The contacts include the node's own.
+    const fn has_peers(&self) -> bool {
+        self.contacts.len() > 1
     }
 
     fn new(path: PathBuf, id: Option<NodeId>, manifest: Option<&Manifest>) -> Self {
@@ -101,6 +106,13 @@ impl StoppedNode {
             path,
         }
     }
+}
+
+/// Returns whether every node of the cluster was restored from an older copy. That cannot be known of a
+/// node with peers, which may still have the later writes.
+fn is_rolled_back(nodes: &[StoppedNode]) -> bool {
+    let mut members = nodes.iter().filter(|node| node.is_member());
+    members.all(|node| node.is_stale && !node.has_peers())
 }
 
 /// The nodes' own files are enough, so a damaged manifest is ignored.
