@@ -2,7 +2,9 @@
 //! directory. Otherwise this process runs one node, and has `Peers`.
 //!
 //! The nodes run the core's protocols among themselves. This module does the work of a client and
-//! an operator: it picks coordinators, starts and retires nodes, and submits changes.
+//! an operator. A [`NodeHost`] has a part for each job: [`Requests`] and [`Scans`] serve keys, the
+//! [`Supervisor`] starts and retires nodes, and [`Admin`] submits changes. They all reach the nodes through
+//! [`Nodes`].
 
 mod startup;
 mod gate;
@@ -14,97 +16,128 @@ mod permit;
 mod supervisor;
 mod rescue;
 mod view;
+mod nodes;
+mod peers;
 mod keys;
 mod requests;
 mod direct;
-mod grouped_writes;
 mod ordering;
 mod epoch;
-mod limits;
+mod diagnosis;
 mod scan;
+mod sample;
 mod write_logs;
-mod overview;
 mod admin;
-mod compaction;
-mod repair;
-mod membership;
+mod submitter;
+mod waits;
+mod targets;
 #[cfg(unix)]
 mod disk_space;
 mod plan;
 mod settings;
 mod status;
-mod peers;
 mod calls;
 mod enrolment;
 mod health;
 mod joining;
 mod warnings;
 
-use std::collections::BTreeMap;
-use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize};
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
-use crossbeam_utils::sync::{ShardedLock, ShardedLockReadGuard, ShardedLockWriteGuard};
-use ringlab_client::{NewNode, Plan, Progress};
-use ringlab_core::ring::{NodeId, Ring};
+use ringlab_client::{NewNode, Plan};
+use ringlab_core::internal::api::Deployment;
+use ringlab_core::ring::Ring;
 use ringlab_core::store::model::settings::Settings;
-use ringlab_core::store::model::version::ClusterId;
 use ringlab_core::store::protocol::layout::Layout;
 use tokio::sync::Mutex;
 
+pub use self::admin::{Admin, ChangeOptions};
 use self::data_dir::DataDir;
 pub(crate) use self::data_dir::StoppedNode;
+use self::diagnosis::Diagnosis;
+use self::epoch::SavedEpoch;
 pub(crate) use self::gate::NoGate;
 pub use self::gate::RequestGate;
+pub use self::health::HealthCheck;
 pub(crate) use self::health::{bounds, part};
-use self::limits::Limits;
-pub use self::membership::ChangeOptions;
+use self::nodes::{Nodes, State};
 use self::ordering::WriteOrder;
 use self::peers::Peers;
 pub use self::plan::Edit;
+use self::requests::Requests;
+use self::scan::Scans;
 pub use self::settings::{explain_setting, parse_setting};
 pub(crate) use self::stamp::mark_restored;
 pub use self::startup::PeerPort;
+pub use self::status::Monitor;
+use self::supervisor::Supervisor;
 use self::view::View;
-use crate::api_error::{ApiResult, Code};
 use crate::driver::transport::{InProcess, Transport};
-use crate::driver::{Job, NodeHandle};
 use crate::{Config, Error};
 
-pub struct Cluster {
-    id: ClusterId,
-    path: PathBuf,
-    state: ShardedLock<State>,
-    /// Held while nodes are started or retired, and while an operator's request is submitted.
-    data_dir: Arc<Mutex<DataDir>>,
-    transport: Arc<dyn Transport>,
-    peers: Option<Peers>,
-    /// In a cluster of processes, which has no conditional writes, no write ever waits in it.
-    write_order: WriteOrder,
-    /// The epoch in the manifest, so that a write need not lock `data_dir`.
-    saved_epoch: AtomicU32,
-    limits: Limits,
-    is_stopping: AtomicBool,
-    /// The number of a server's HTTP threads, or `usize::MAX` for a `Database`. Gets take the direct path only
-    /// while this is at least the number of nodes.
-    caller_threads: AtomicUsize,
-    repair_sampling: direct::RepairSampling,
+/// Runs the nodes of this process, and is its way into their cluster.
+pub struct NodeHost {
+    nodes: Arc<Nodes>,
+    requests: Requests,
+    scans: Scans,
+    admin: Admin,
+    /// This is dropped last, so that the data directory stays locked until the nodes are gone.
+    supervisor: Arc<Supervisor>,
 }
 
-struct State {
-    /// The nodes of this process.
-    nodes: BTreeMap<NodeId, NodeHandle>,
-    /// The latest layout that any node had reported at the last call to [`Cluster::view`].
-    layout: Layout,
-    /// The result of [`DataDir::retired_with_set_aside_files`], so that a status needs no disk.
-    retired_with_set_aside_files: Vec<PathBuf>,
-}
-
-impl Cluster {
+impl NodeHost {
     /// Returns the number of nodes in this process.
     pub fn local_nodes(&self) -> usize {
-        self.state().nodes.len()
+        self.nodes.state().nodes.len()
+    }
+
+    /// Tells the host that all its requests come from `count` threads.
+    pub fn set_caller_threads(&self, count: usize) {
+        self.requests.set_caller_threads(count);
+    }
+
+    /// Updates the reports of other processes, which otherwise lag by up to half a second.
+    pub async fn refresh(&self) {
+        self.nodes.refresh().await;
+    }
+
+    /// Supervises the nodes. Returns only if this process's join is rolled back, or its data directory
+    /// is replaced.
+    pub async fn supervise(&self) {
+        self.supervisor.supervise().await;
+    }
+
+    /// Stops all nodes and waits for them to close their directories.
+    pub async fn stop(&self) {
+        self.supervisor.stop().await;
+    }
+
+    pub const fn admin(&self) -> &Admin {
+        &self.admin
+    }
+
+    pub fn monitor(&self) -> Monitor<'_> {
+        Monitor::new(&self.nodes)
+    }
+
+    pub fn health(&self) -> HealthCheck<'_> {
+        HealthCheck::new(&self.nodes)
+    }
+
+    pub(crate) const fn requests(&self) -> &Requests {
+        &self.requests
+    }
+
+    pub(crate) const fn scans(&self) -> &Scans {
+        &self.scans
+    }
+
+    pub(crate) fn diagnosis(&self) -> Diagnosis<'_> {
+        Diagnosis::new(&self.nodes)
+    }
+
+    pub(crate) fn deployment(&self) -> Deployment {
+        self.nodes.deployment()
     }
 
     /// Starts the nodes of the data directory. Blocks.
@@ -126,66 +159,29 @@ impl Cluster {
             }
         };
         let epoch = peers.is_none().then(|| epoch::begin(&mut data_dir, &nodes));
-        Ok(Self {
-            id: data_dir.cluster(),
-            path: config.data.clone(),
-            state: ShardedLock::new(State {
-                nodes,
-                layout,
-                retired_with_set_aside_files: data_dir.retired_with_set_aside_files(),
-            }),
-            saved_epoch: data_dir.epoch().unwrap_or_default().into(),
-            data_dir: Arc::new(Mutex::new(data_dir)),
-            transport,
-            write_order: epoch.map(WriteOrder::in_epoch).unwrap_or_default(),
-            peers,
-            limits: Limits::default(),
-            is_stopping: AtomicBool::new(false),
-            caller_threads: AtomicUsize::new(usize::MAX),
-            repair_sampling: direct::RepairSampling::new(),
-        })
-    }
-
-    /// Collects the nodes' latest reports.
-    fn view(&self) -> View {
-        let collect = |state: &State| {
-            let reports = state.nodes.iter().map(|(&id, node)| (id, node.report()));
-            let remote = self.peers.iter().flat_map(Peers::reports);
-            View::new(&state.layout, reports.chain(remote).collect())
+        let state = State {
+            nodes,
+            layout,
+            retired_with_set_aside_files: data_dir.retired_with_set_aside_files(),
         };
-        // The write lock has to wait for every direct get in progress. An embedded cluster has one history,
-        // so its settled layout is known by its stage.
-        let state = self.state();
-        let view = collect(&state);
-        let is_known =
-            view.layout.change().is_none() && view.layout.stage() == state.layout.stage();
-        if is_known && self.peers.is_none() {
-            return view;
-        }
-        drop(state);
-        let mut state = self.state_mut();
-        let view = collect(&state);
-        state.layout = view.layout.clone();
-        view
-    }
-
-    fn send(&self, id: NodeId, job: Job) -> ApiResult<()> {
-        match self.state().nodes.get(&id) {
-            Some(node) => node.mailbox().send(job).inspect_err(|error| {
-                if error.code == Code::Overloaded {
-                    self.limits.node_queues.count();
-                }
-            }),
-            None => Err(Code::Unavailable.error(format!("node {} is not running", id.0))),
-        }
-    }
-
-    fn state(&self) -> ShardedLockReadGuard<'_, State> {
-        self.state.read().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn state_mut(&self) -> ShardedLockWriteGuard<'_, State> {
-        self.state.write().unwrap_or_else(PoisonError::into_inner)
+        let nodes = Arc::new(Nodes::new(
+            data_dir.cluster(),
+            config.data.clone(),
+            state,
+            peers,
+        ));
+        let saved_epoch = data_dir.epoch().unwrap_or_default();
+        let data_dir = Arc::new(Mutex::new(data_dir));
+        let saved_epoch = SavedEpoch::new(saved_epoch, data_dir.clone());
+        let write_order = epoch.map(WriteOrder::in_epoch).unwrap_or_default();
+        let supervisor = Arc::new(Supervisor::new(nodes.clone(), data_dir, transport));
+        Ok(Self {
+            requests: Requests::new(nodes.clone(), write_order, saved_epoch),
+            scans: Scans::new(nodes.clone()),
+            admin: Admin::new(nodes.clone(), supervisor.clone()),
+            nodes,
+            supervisor,
+        })
     }
 }
 

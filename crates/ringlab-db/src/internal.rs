@@ -18,7 +18,8 @@ pub mod backup {
 /// Ringlab's own store and its administration.
 pub mod cluster {
     pub use crate::cluster::{
-        ChangeOptions, Cluster, Edit, PeerPort, RequestGate, explain_setting, parse_setting,
+        Admin, ChangeOptions, Edit, HealthCheck, Monitor, NodeHost, PeerPort, RequestGate,
+        explain_setting, parse_setting,
     };
 }
 

@@ -6,14 +6,14 @@ use ringlab_client::StoreStatus;
 
 use crate::api_error::{ApiResult, Code};
 use crate::backend::Backend;
-use crate::cluster::{Cluster, PeerPort, RequestGate};
+use crate::cluster::{NodeHost, PeerPort, RequestGate};
 #[cfg(feature = "valkey")]
 use crate::valkey::Gateway;
 use crate::{Config, Error};
 
 #[derive(Clone)]
 pub enum Store {
-    Ringlab(Arc<Cluster>),
+    Ringlab(Arc<NodeHost>),
     #[cfg(feature = "valkey")]
     Valkey(Arc<Gateway>),
 }
@@ -29,7 +29,7 @@ impl Store {
             let gateway = Gateway::connect(options, gate).await?;
             return Ok(Self::Valkey(Arc::new(gateway)));
         }
-        Cluster::start(config, port, gate).await.map(Self::Ringlab)
+        NodeHost::start(config, port, gate).await.map(Self::Ringlab)
     }
 
     pub fn backend(&self) -> Arc<dyn Backend> {
@@ -41,7 +41,7 @@ impl Store {
     }
 
     /// Returns Ringlab's own cluster, unless this is a gateway.
-    pub(crate) const fn local_cluster(&self) -> Option<&Arc<Cluster>> {
+    pub(crate) const fn local_cluster(&self) -> Option<&Arc<NodeHost>> {
         match self {
             Self::Ringlab(cluster) => Some(cluster),
             #[cfg(feature = "valkey")]
@@ -50,7 +50,7 @@ impl Store {
     }
 
     /// Returns Ringlab's own cluster, which membership and settings require.
-    pub fn cluster(&self) -> ApiResult<&Arc<Cluster>> {
+    pub fn cluster(&self) -> ApiResult<&Arc<NodeHost>> {
         self.local_cluster().ok_or_else(|| {
             Code::Unsupported.error(
                 "a gateway cannot manage Valkey's nodes or settings; use valkey-cli, and \
@@ -62,7 +62,7 @@ impl Store {
     /// Fails unless this process can read at least some keys. A gateway must read them from a primary.
     pub fn check_serves_keys(&self) -> ApiResult<()> {
         match self {
-            Self::Ringlab(cluster) => cluster.check_serves_keys(),
+            Self::Ringlab(cluster) => cluster.health().check_serves_keys(),
             #[cfg(feature = "valkey")]
             Self::Valkey(gateway) if gateway.topology().serves_any_keys() => Ok(()),
             #[cfg(feature = "valkey")]
@@ -74,7 +74,7 @@ impl Store {
 
     pub fn status(&self) -> StoreStatus {
         match self {
-            Self::Ringlab(cluster) => StoreStatus::Ringlab(cluster.status()),
+            Self::Ringlab(cluster) => StoreStatus::Ringlab(cluster.monitor().status()),
             #[cfg(feature = "valkey")]
             Self::Valkey(gateway) => StoreStatus::Valkey(gateway.status()),
         }

@@ -132,7 +132,7 @@ impl Server {
             gate.drain();
             return self.listener.close().await;
         };
-        cluster.end_waits();
+        cluster.admin().end_waits();
         self.listener.close().await;
         cluster.stop().await;
     }

@@ -127,7 +127,7 @@ impl BatchWriter<'_> {
     fn may_repeat(&self, record: &Pending, error: &ApiError) -> bool {
         let is_fenced = || {
             let cluster = self.to.store.cluster();
-            cluster.is_ok_and(|cluster| cluster.fences_failed_writes(self.quorum.w))
+            cluster.is_ok_and(|cluster| cluster.requests().fences_failed_writes(self.quorum.w))
         };
         !error.may_be_stored || (record.objects.len() <= 1 && is_fenced())
     }

@@ -54,7 +54,7 @@ impl Import {
         // A gateway has no settings.
         let settings = store
             .local_cluster()
-            .map(|cluster| cluster.current_settings());
+            .map(|cluster| cluster.monitor().current_settings());
         Self {
             options,
             limits: settings.as_ref().map_or(Limits::HIGHEST, Limits::of),

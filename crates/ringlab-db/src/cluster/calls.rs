@@ -1,16 +1,17 @@
 //! Answers the requests of other processes.
 
-use std::sync::{Arc, Weak};
+use std::sync::Weak;
 
 use ringlab_core::internal::protocol::{Lead, Stage};
 use ringlab_wire::{AdminRequest, Call, Contact, Discovery, PeerReport, Reply, Request, Response};
 
 use super::view::no_node;
-use super::{ChangeOptions, Cluster, Edit, NewNode, Peers, View};
+use super::write_logs::WriteLogs;
+use super::{ChangeOptions, Edit, NewNode, NodeHost, Peers, View};
 use crate::api_error::{ApiResult, Code};
 use crate::peer::{Calls, unix_seconds};
 
-pub(super) async fn serve(cluster: Weak<Cluster>, mut calls: Calls) {
+pub(super) async fn serve(cluster: Weak<NodeHost>, mut calls: Calls) {
     while let Some((call, mut reply)) = calls.recv().await
         && let Some(cluster) = cluster.upgrade()
     {
@@ -24,51 +25,62 @@ pub(super) async fn serve(cluster: Weak<Cluster>, mut calls: Calls) {
     }
 }
 
-impl Cluster {
-    async fn answer(self: &Arc<Self>, call: Call) -> ApiResult<Reply> {
-        let peers = self.peers.as_ref().ok_or_else(no_node)?;
+impl NodeHost {
+    async fn answer(&self, call: Call) -> ApiResult<Reply> {
+        let peers = self.nodes.peers().ok_or_else(no_node)?;
         match call {
             Call::Request(request) => self.respond(peers, request).await.map(Reply::Response),
             Call::Report(known) => Ok(Reply::Report(self.peer_report(peers, known)?.into())),
             Call::Index(request) => Ok(Reply::Index(
-                self.local_index_slice(peers.local.id, request).await,
+                self.scans.local_index_slice(peers.local.id, request).await,
             )),
-            Call::Writes(position) => self.answer_writes(peers.local.id, position).await,
+            Call::Writes(position) => {
+                WriteLogs::new(&self.nodes)
+                    .answer_writes(peers.local.id, position)
+                    .await
+            }
             _ => {
                 Err(Code::Internal.error("the call is unknown; run the same release on every node"))
             }
         }
     }
 
-    async fn respond(self: &Arc<Self>, peers: &Peers, request: Request) -> ApiResult<Response> {
+    async fn respond(&self, peers: &Peers, request: Request) -> ApiResult<Response> {
         match request {
             Request::RetiredReport(_) => {
                 Err(Code::Unsupported.error("this request for a report is retired"))
             }
             Request::Slice(slice) => Ok(Response::Slice(
-                self.local_slice(peers.local.id, slice).await,
+                self.scans.local_slice(peers.local.id, slice).await,
             )),
             Request::Standby(address) => {
                 peers.record_offer(address);
-                Ok(Response::Members(member_contacts(peers, &self.view())))
+                Ok(Response::Members(member_contacts(
+                    peers,
+                    &self.nodes.view(),
+                )))
             }
             Request::Join(address) => {
                 let mut change = ChangeOptions::default().request(&Edit::Add(NewNode::default()));
                 change.process = Some(address);
-                self.administer(AdminRequest::Change(change)).await
+                self.admin.administer(AdminRequest::Change(change)).await
             }
             Request::Assign(..) => {
                 let Contact { id, address, .. } = &peers.local;
                 Err(Code::Conflict.error(format!("{address} is already node {}", id.0)))
             }
-            Request::Admin(request) => self.administer_here(request).await,
+            Request::Admin(request) => self.admin.administer_here(request).await,
             Request::Discover => Ok(Response::Discovery(Discovery {
                 process: peers.network.process,
                 founders: None,
-                members: member_contacts(peers, &self.view()),
+                members: member_contacts(peers, &self.nodes.view()),
             })),
             Request::Stopping(contact) => {
-                if let Some(link) = self.link(contact.id).filter(|link| link.contact == contact) {
+                if let Some(link) = self
+                    .nodes
+                    .link(contact.id)
+                    .filter(|link| link.contact == contact)
+                {
                     link.close().await;
                 }
                 Ok(Response::Done)
@@ -81,7 +93,7 @@ impl Cluster {
         peers: &Peers,
         known: Option<(Stage, Option<Lead>)>,
     ) -> ApiResult<PeerReport> {
-        let mut view = self.view();
+        let mut view = self.nodes.view();
         let mut node = view.reports.remove(&peers.local.id).ok_or_else(no_node)?;
         // Decoding a layout means building its rings, which is too slow to do at every poll.
         let omitted = node
@@ -92,7 +104,7 @@ impl Cluster {
         Ok(PeerReport {
             node,
             is_layout_unchanged: omitted.is_some(),
-            directory: self.directory(peers.local.id),
+            directory: self.nodes.directory(peers.local.id),
             contacts: member_contacts(peers, &view),
             reaches: links.iter().map(|link| link.contact.id).collect(),
             standby: peers.offers(),

@@ -1,16 +1,17 @@
 //! Chooses and saves the epoch of this run's fencing tokens.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::mpsc;
+use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::next_epoch;
+use tokio::sync::Mutex;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
-use super::Cluster;
 use super::data_dir::DataDir;
 use crate::api_error::{ApiResult, Code, Remedy};
 use crate::clock;
@@ -44,17 +45,30 @@ fn highest_epochs(nodes: &BTreeMap<NodeId, NodeHandle>) -> Vec<Option<u32>> {
     answers.map(|answer| answer?.recv().ok()?).collect()
 }
 
-impl Cluster {
+/// The epoch in the manifest, so that a write need not lock the data directory.
+pub(super) struct SavedEpoch {
+    epoch: AtomicU32,
+    data_dir: Arc<Mutex<DataDir>>,
+}
+
+impl SavedEpoch {
+    pub(super) const fn new(epoch: u32, data_dir: Arc<Mutex<DataDir>>) -> Self {
+        Self {
+            epoch: AtomicU32::new(epoch),
+            data_dir,
+        }
+    }
+
     /// Saves `epoch` unless that has been done. Call this before sending a write of that epoch.
-    pub(super) async fn save_epoch(&self, epoch: u32) -> ApiResult<()> {
-        if epoch <= self.saved_epoch.load(Relaxed) {
+    pub(super) async fn save(&self, epoch: u32) -> ApiResult<()> {
+        if epoch <= self.epoch.load(Relaxed) {
             return Ok(());
         }
         let save = async {
             let mut data_dir = self.data_dir.clone().lock_owned().await;
             // After an error the write goes ahead, because deletes must work on a full disk.
             if let Ok(Ok(())) = spawn_blocking(move || data_dir.save_epoch(epoch)).await {
-                self.saved_epoch.fetch_max(epoch, Relaxed);
+                self.epoch.fetch_max(epoch, Relaxed);
             }
         };
         Box::pin(timeout(SAVE_TIME_MAX, save)).await.map_err(|_| {

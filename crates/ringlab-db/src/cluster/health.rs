@@ -6,16 +6,24 @@ use ringlab_core::ring::TokenRange;
 use ringlab_core::store::storage::RangeSet;
 
 use super::view::share;
-use super::{Cluster, View};
+use super::{Diagnosis, Nodes, View};
 use crate::api_error::{ApiResult, Code, Remedy};
 
-impl Cluster {
+pub struct HealthCheck<'a> {
+    nodes: &'a Nodes,
+}
+
+impl<'a> HealthCheck<'a> {
+    pub(super) const fn new(nodes: &'a Nodes) -> Self {
+        Self { nodes }
+    }
+
     /// Fails unless every key can be read and written.
     pub(super) fn check_cluster_ready(&self) -> ApiResult<()> {
-        if let Some(id) = self.local_node() {
+        if let Some(id) = self.nodes.local_node() {
             self.check_process_ready()?;
             // A rolling restart stops the next node once this succeeds.
-            let view = self.view();
+            let view = self.nodes.view();
             let is_joining = view
                 .reports
                 .get(&id)
@@ -25,7 +33,7 @@ impl Cluster {
                 return Err(Code::Unavailable.error(message).advise(Remedy::SeeStatus));
             }
         }
-        if self.view().health().has_quorums() {
+        if self.nodes.view().health().has_quorums() {
             return Ok(());
         }
         Err(Code::Unavailable
@@ -35,16 +43,16 @@ impl Cluster {
 
     /// Fails unless this process can take requests, whatever the state of other nodes.
     pub fn check_process_ready(&self) -> ApiResult<()> {
-        self.check_node_ready()?;
+        Diagnosis::new(self.nodes).check_node_ready()?;
         // The peers' reports can show a removal before the local node has heard of it.
-        let departure = self.departure(&self.view());
+        let departure = self.departure(&self.nodes.view());
         departure.map_or(Ok(()), |problem| Err(Code::Unavailable.error(problem)))
     }
 
     /// Fails unless this process can serve at least some keys.
     pub fn check_serves_keys(&self) -> ApiResult<()> {
         self.check_process_ready()?;
-        if self.view().health().serves_any_keys() {
+        if self.nodes.view().health().serves_any_keys() {
             return Ok(());
         }
         Err(Code::Unavailable
@@ -53,7 +61,7 @@ impl Cluster {
     }
 
     /// Returns whether every key has its quorums, and this process is still part of the cluster.
-    pub(super) fn is_ready(&self, view: &View, health: &Health) -> bool {
+    fn is_ready(&self, view: &View, health: &Health) -> bool {
         health.has_quorums() && self.departure(view).is_none()
     }
 
@@ -61,6 +69,7 @@ impl Cluster {
     fn departure(&self, view: &View) -> Option<String> {
         let is_known = !view.layout.reads().is_empty();
         let id = self
+            .nodes
             .local_node()
             .filter(|&id| is_known && !view.layout.has(id))?;
         let report = view.reports.get(&id)?;
@@ -73,8 +82,8 @@ impl Cluster {
         })
     }
 
-    pub fn health(&self) -> ringlab_client::Health {
-        let view = self.view();
+    pub fn document(&self) -> ringlab_client::Health {
+        let view = self.nodes.view();
         let health = view.health();
         let mut document = ringlab_client::Health::default();
         document.ready = self.is_ready(&view, &health);

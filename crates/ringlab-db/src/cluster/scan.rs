@@ -2,6 +2,8 @@
 
 mod ordered;
 
+use std::sync::Arc;
+
 use futures_util::future::join_all;
 use ringlab_core::internal::api;
 use ringlab_core::internal::api::{Page, Presentation, Scan, ScanPlan};
@@ -11,27 +13,46 @@ use ringlab_wire::{Request, Response, Slice, SliceRequest};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
-use super::requests::QUEUE_TIME_MAX;
-use super::{Cluster, View};
+use super::requests::{BUSY, QUEUE_TIME_MAX};
+use super::{Nodes, View};
 use crate::api_error::{ApiResult, Code};
-use crate::clock;
+use crate::backend::{Limit, Usage};
 use crate::driver::{Job, Node};
 
+/// Maximum number of pages read at once, so that scans cannot crowd out other requests.
+const SCANS_MAX: usize = 4;
 /// How many times a page is read if ranges keep changing owners under it.
 const ATTEMPTS_MAX: u32 = 3;
 
-impl Cluster {
-    pub(super) async fn scan_page(&self, scan: &Scan) -> ApiResult<Page> {
-        self.scan_page_within(scan, &RangeSet::default().complement())
+/// Reads the listings that pass through this process.
+pub(crate) struct Scans {
+    nodes: Arc<Nodes>,
+    slots: Limit,
+}
+
+impl Scans {
+    pub(super) fn new(nodes: Arc<Nodes>) -> Self {
+        Self {
+            nodes,
+            slots: Limit::new("scans", SCANS_MAX, BUSY),
+        }
+    }
+
+    pub(super) fn usage(&self) -> Usage {
+        self.slots.usage()
+    }
+
+    pub(super) async fn page(&self, scan: &Scan) -> ApiResult<Page> {
+        self.page_within(scan, &RangeSet::default().complement())
             .await
     }
 
-    /// Like [`Self::scan_page`], but a scan in token order reads only `tokens`.
-    pub(super) async fn scan_page_within(&self, scan: &Scan, tokens: &RangeSet) -> ApiResult<Page> {
-        let _slot = self.limits.scans.borrow(1).await?;
+    /// Like [`Self::page`], but a scan in token order reads only `tokens`.
+    pub(super) async fn page_within(&self, scan: &Scan, tokens: &RangeSet) -> ApiResult<Page> {
+        let _slot = self.slots.borrow(1).await?;
         let mut attempts = 0;
         loop {
-            let view = self.view();
+            let view = self.nodes.view();
             let page = if scan.is_ordered() {
                 self.ordered_page(scan, &view).await
             } else {
@@ -42,8 +63,8 @@ impl Cluster {
                 result => return result,
             };
             attempts += 1;
-            self.refresh().await;
-            let latest = self.view();
+            self.nodes.refresh().await;
+            let latest = self.nodes.view();
             let is_unchanged =
                 latest.layout.stage() == view.layout.stage() && latest.down() == view.down();
             if is_unchanged || attempts == ATTEMPTS_MAX {
@@ -67,20 +88,11 @@ impl Cluster {
         plan.merge(slices, self.presentation(view))
     }
 
-    /// Returns the time by which values expire, in milliseconds since the Unix epoch.
-    pub(super) fn expiry_clock(&self) -> u64 {
-        // A node with peers knows if the clock of this process is wrong. Otherwise there is no other.
-        let of_node = |id| self.state().nodes.get(&id)?.last_turn().expiry_clock();
-        self.local_node()
-            .and_then(of_node)
-            .unwrap_or_else(clock::local_millis)
-    }
-
     fn presentation(&self, view: &View) -> Presentation {
         Presentation {
-            deployment: self.deployment(),
+            deployment: self.nodes.deployment(),
             merge: view.settings().merge,
-            unix_millis: self.expiry_clock(),
+            unix_millis: self.nodes.expiry_clock(),
         }
     }
 
@@ -98,7 +110,7 @@ impl Cluster {
             prefix: scan.prefix.clone(),
         };
         let slice = async {
-            let Some(link) = self.link(id) else {
+            let Some(link) = self.nodes.link(id) else {
                 return self.local_slice(id, request).await;
             };
             match link.call(Request::Slice(request)).await {
@@ -138,7 +150,7 @@ impl Cluster {
             // The client may have gone.
             let _ = reply.send(read(node));
         };
-        self.send(id, Job::Inspect(Box::new(inspect))).ok()?;
+        self.nodes.send(id, Job::Inspect(Box::new(inspect))).ok()?;
         let result = result.await.ok()?;
         let logged = result.inspect_err(|error| tracing::warn!(%error, "cannot scan"));
         logged.ok()?

@@ -10,7 +10,7 @@ use ringlab_core::ring::NodeId;
 use tokio::time::sleep;
 
 use super::enrolment::Enrolment;
-use super::{Cluster, DataDir, Peers, RequestGate, StoppedNode, calls, permit, settings};
+use super::{DataDir, NodeHost, Peers, RequestGate, StoppedNode, calls, permit, settings};
 use crate::peer::{Network, Secret};
 use crate::{Config, Error, Peering, socket};
 
@@ -60,7 +60,7 @@ impl PeerPort {
     }
 }
 
-impl Cluster {
+impl NodeHost {
     pub async fn start(
         config: &Config,
         port: Option<&PeerPort>,
@@ -77,7 +77,7 @@ impl Cluster {
         while cluster.is_verifying() {
             sleep(VERIFICATION_POLL_INTERVAL).await;
         }
-        let view = cluster.view();
+        let view = cluster.nodes.view();
         let nodes = view.members().len();
         if config.nodes.is_some_and(|wanted| wanted as usize != nodes) {
             tracing::warn!(
@@ -94,7 +94,8 @@ impl Cluster {
     /// Returns whether a local node is still asking its peers if its data is current.
     fn is_verifying(&self) -> bool {
         let is_verifying = |report: &NodeReport| report.is_running() && report.is_verifying;
-        self.state()
+        self.nodes
+            .state()
             .nodes
             .values()
             .any(|node| is_verifying(&node.report()))
@@ -103,17 +104,17 @@ impl Cluster {
     /// Stops a node that the cluster did not add, and gives its id up so that the process can join
     /// afresh. If the data directory was replaced, only stops. Returns once the directory is free.
     pub async fn start_over(self: Arc<Self>, gate: &dyn RequestGate) -> Result<(), Error> {
-        let is_replaced = self.data_dir.lock().await.is_replaced();
+        let is_replaced = self.supervisor.data_dir().lock().await.is_replaced();
         gate.refuse(match is_replaced {
             true => REPLACED.to_owned(),
             false => "this node was not added to the cluster; trying again".to_owned(),
         });
         self.stop().await;
-        if let Some(id) = self.local_node().filter(|_| !is_replaced) {
-            self.data_dir.lock().await.retire(id)?;
+        if let Some(id) = self.nodes.local_node().filter(|_| !is_replaced) {
+            self.supervisor.data_dir().lock().await.retire(id)?;
         }
         // Requests in flight keep the directory locked.
-        let data_dir = Arc::downgrade(&self.data_dir);
+        let data_dir = Arc::downgrade(self.supervisor.data_dir());
         drop(self);
         sleep(REJOIN_DELAY).await;
         while data_dir.strong_count() > 0 {
@@ -128,7 +129,7 @@ impl Cluster {
         let started = Instant::now();
         let has_layout = |report: &NodeReport| report.layout.is_some();
         loop {
-            let view = self.view();
+            let view = self.nodes.view();
             match view.join_progress(id, started.elapsed()) {
                 JoinProgress::Unannounced => {}
                 JoinProgress::Announced | JoinProgress::Admitted => return true,
@@ -150,8 +151,9 @@ impl Cluster {
 
     /// Waits until a new cluster has had `expected` members, so that no write is acknowledged with
     /// fewer copies than intended. Returns `false` if this node's join is rolled back.
-    async fn await_formation(self: &Arc<Self>, expected: u32, gate: &dyn RequestGate) -> bool {
-        let is_formed = || self.view().layout.last_settled().1.ring.len() >= expected as usize;
+    async fn await_formation(&self, expected: u32, gate: &dyn RequestGate) -> bool {
+        let is_formed =
+            || self.nodes.view().layout.last_settled().1.ring.len() >= expected as usize;
         let formation = async {
             while !is_formed() {
                 gate.refuse(format!("waiting until {expected} nodes have joined"));
@@ -169,11 +171,15 @@ impl Cluster {
     async fn warm_up(&self, id: NodeId) {
         let started = Instant::now();
         while started.elapsed() < WARM_UP_MAX {
-            self.refresh().await;
-            let view = self.view();
+            self.nodes.refresh().await;
+            let view = self.nodes.view();
             let counts_on_us =
                 |report: &NodeReport| report.is_running() && !report.suspects.contains(&id);
-            let is_unreachable = |peer| self.link(peer).is_none_or(|link| link.error().is_some());
+            let is_unreachable = |peer| {
+                self.nodes
+                    .link(peer)
+                    .is_none_or(|link| link.error().is_some())
+            };
             let mut members = view
                 .reports
                 .iter()
@@ -190,7 +196,7 @@ async fn start_peer(
     config: &Config,
     port: &PeerPort,
     gate: &dyn RequestGate,
-) -> Result<Arc<Cluster>, Error> {
+) -> Result<Arc<NodeHost>, Error> {
     let options = &port.options;
     loop {
         await_secret(config, options, gate).await;
@@ -221,7 +227,7 @@ async fn start_peer(
         let owned = options.clone();
         let open = move |config: &Config| {
             permit::record_membership(config, &owned, data_dir.cluster(), &peers.local.address);
-            Cluster::open(config, data_dir, Some(peers))
+            NodeHost::open(config, data_dir, Some(peers))
         };
         let cluster = Arc::new(blocking(config, open).await?);
         network.spawn(calls::serve(Arc::downgrade(&cluster), requests));

@@ -1,21 +1,35 @@
-//! The status document.
+//! The status document, and the other descriptions of the cluster that an operator can ask for.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ringlab_client::{ChangeStatus, NodeCondition, NodeRelease, NodeStatus, RepairStatus, Status};
+use ringlab_client::{
+    ChangeStatus, NodeCondition, NodeRelease, NodeStatus, RepairStatus, RingOverview, SettingList,
+    Status,
+};
 use ringlab_core::internal::protocol::NodeState;
 use ringlab_core::internal::supervision::{Counters, NodeReport, Problem};
 use ringlab_core::ring::{NodeId, NodeSpec};
+use ringlab_core::store::model::settings::{Setting, Settings};
 use ringlab_core::store::protocol::layout::{Change, Step};
 
-use super::node_dir::NodeDir;
+use super::settings::entry;
 use super::view::{owners, share};
-use super::{Cluster, Peers, View, plan};
+use super::warnings::warnings;
+use super::{Nodes, Peers, View, plan};
 
-impl Cluster {
+/// Describes the cluster from the nodes' latest reports.
+pub struct Monitor<'a> {
+    nodes: &'a Nodes,
+}
+
+impl<'a> Monitor<'a> {
+    pub(super) const fn new(nodes: &'a Nodes) -> Self {
+        Self { nodes }
+    }
+
     pub fn status(&self) -> Status {
-        let view = self.view();
+        let view = self.nodes.view();
         let placement = view.layout.placement();
         let owned: BTreeMap<_, _> = owners(placement).collect();
         let nodes = view
@@ -23,7 +37,7 @@ impl Cluster {
             .into_iter()
             .map(|(id, spec)| self.node_status(spec, &view, owned.get(&id).map_or(0.0, share)));
         Status {
-            cluster: format!("{:016x}", self.id.0),
+            cluster: format!("{:016x}", self.nodes.cluster().0),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             ready: view.health().has_quorums(),
             layout: view.layout.last_settled().0,
@@ -36,10 +50,15 @@ impl Cluster {
                 .values()
                 .filter_map(|report| report.last_cancelled)
                 .max(),
-            local_node: self.local_node().map(|id| id.0),
-            standby: self.peers.iter().flat_map(Peers::standby).collect(),
-            departing: self.departing(&view).iter().map(|id| id.0).collect(),
-            warnings: self.warnings(&view),
+            local_node: self.nodes.local_node().map(|id| id.0),
+            standby: self
+                .nodes
+                .peers()
+                .into_iter()
+                .flat_map(Peers::standby)
+                .collect(),
+            departing: self.nodes.departing(&view).iter().map(|id| id.0).collect(),
+            warnings: warnings(self.nodes, &view),
             change: view.change().map(|change| change_status(&view, change)),
             releases: Vec::new(),
         }
@@ -47,7 +66,7 @@ impl Cluster {
 
     /// Returns the release of each member that has been reached.
     pub fn releases(&self) -> Vec<NodeRelease> {
-        let view = self.view();
+        let view = self.nodes.view();
         let releases = view.members().into_keys().filter_map(|id| {
             let report = view.reports.get(&id)?;
             let is_reached = report.is_running() || report.layout.is_some();
@@ -58,7 +77,7 @@ impl Cluster {
 
     /// Returns the counters of each member, which are zero if it has not been reached.
     pub fn counters(&self) -> Vec<(u32, Counters)> {
-        let view = self.view();
+        let view = self.nodes.view();
         let of = |id| view.reports.get(&id).map(|report| report.counters);
         let members = view.members().into_keys();
         members
@@ -66,15 +85,30 @@ impl Cluster {
             .collect()
     }
 
-    pub(super) fn directory(&self, id: NodeId) -> String {
-        if self.local_node().is_none_or(|local| local == id) {
-            return NodeDir::new(&self.path, self.id, id)
-                .path()
-                .display()
-                .to_string();
+    /// Returns the ring and its transfers, for the dashboard.
+    pub fn overview(&self) -> RingOverview {
+        let view = self.nodes.view();
+        let ring = &view.layout.placement().ring;
+        let plan = view
+            .change()
+            .map(|change| plan::describe(change, view.estimated_keys()));
+        RingOverview {
+            members: ring.nodes().map(|node| node.id.0).collect(),
+            virtual_nodes: ring.virtual_nodes(),
+            transfers: plan.unwrap_or_default().transfers,
         }
-        let report = self.link(id).and_then(|link| link.report());
-        report.map_or_else(String::new, |report| report.directory.clone())
+    }
+
+    pub(crate) fn current_settings(&self) -> Settings {
+        self.nodes.view().settings()
+    }
+
+    pub fn settings(&self) -> SettingList {
+        let current = self.nodes.view().settings();
+        let entries = Setting::ALL.map(|setting| entry(setting, &current));
+        SettingList {
+            settings: entries.into(),
+        }
     }
 
     fn node_status(&self, spec: &NodeSpec, view: &View, share: f64) -> NodeStatus {
@@ -102,8 +136,8 @@ impl Cluster {
                 remaining: repair.remaining.iter().map(|peer| peer.0).collect(),
             }),
             hints: report.hints as u64,
-            directory: self.directory(spec.id),
-            address: self.peers.as_ref().and_then(|peers| peers.address(spec.id)),
+            directory: self.nodes.directory(spec.id),
+            address: self.nodes.peers().and_then(|peers| peers.address(spec.id)),
             problem: problem(view, spec.id),
         }
     }

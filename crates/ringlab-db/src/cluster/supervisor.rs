@@ -7,14 +7,17 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{panic, thread};
 
-use ringlab_core::internal::supervision::{JoinProgress, NodeReport, Submission};
+use ringlab_core::internal::supervision::{JoinProgress, Submission};
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::Input;
+use tokio::sync::Mutex;
 
-use super::admin::wait_until;
 use super::node_dir::{NodeDir, random};
-use super::{Cluster, DataDir, Peers, View, stamp};
+use super::rescue::{rescue_all_files, rescue_files};
+use super::waits::{STEP_TIME_MAX, timed_out, wait_until};
+use super::{DataDir, Nodes, Peers, View, stamp};
 use crate::Error;
+use crate::api_error::{ApiResult, Code};
 use crate::driver::transport::Transport;
 use crate::driver::{AttachedNode, Job, NodeHandle};
 
@@ -102,12 +105,55 @@ fn unmark_when_verified(mut node: AttachedNode, directory: NodeDir) -> AttachedN
     node
 }
 
-impl Cluster {
+/// Starts and stops the nodes of this process, and guards their data directory.
+pub(super) struct Supervisor {
+    nodes: Arc<Nodes>,
+    /// Held while nodes are started or retired, and while an operator's request is submitted.
+    data_dir: Arc<Mutex<DataDir>>,
+    transport: Arc<dyn Transport>,
+}
+
+impl Supervisor {
+    pub(super) fn new(
+        nodes: Arc<Nodes>,
+        data_dir: Arc<Mutex<DataDir>>,
+        transport: Arc<dyn Transport>,
+    ) -> Self {
+        Self {
+            nodes,
+            data_dir,
+            transport,
+        }
+    }
+
+    pub(super) const fn data_dir(&self) -> &Arc<Mutex<DataDir>> {
+        &self.data_dir
+    }
+
+    /// Runs a blocking `action` while no other runs. It finishes even if the client disconnects.
+    pub(super) async fn exclusively<T: Send + 'static>(
+        self: &Arc<Self>,
+        action: impl FnOnce(&Self, &mut DataDir) -> ApiResult<T> + Send + 'static,
+    ) -> ApiResult<T> {
+        let lock = tokio::time::timeout(STEP_TIME_MAX, self.data_dir.clone().lock_owned());
+        let Ok(mut data_dir) = lock.await else {
+            let message = "a node is starting or another request is being submitted; try again";
+            return Err(Code::Unavailable.error(message));
+        };
+        let supervisor = self.clone();
+        let task = tokio::task::spawn_blocking(move || action(&supervisor, &mut data_dir));
+        match tokio::time::timeout(2 * STEP_TIME_MAX, task).await {
+            Ok(Ok(result)) => result,
+            Ok(Err(panic)) => Err(Code::Internal.error(panic).uncertain_if(true)),
+            Err(_) => Err(timed_out("the data directory")),
+        }
+    }
+
     /// Supervises the nodes. Returns only if this process's join is rolled back, or its data directory
     /// is replaced.
-    pub async fn supervise(self: &Arc<Self>) {
+    pub(super) async fn supervise(self: &Arc<Self>) {
         loop {
-            let round = self.exclusively(|cluster, data_dir| {
+            let round = self.exclusively(|supervisor, data_dir| {
                 if data_dir.is_replaced() {
                     return Ok(ControlFlow::Break(()));
                 }
@@ -118,8 +164,8 @@ impl Cluster {
                     // The nodes have stopped, and their reports say why.
                     return Ok(ControlFlow::Continue(()));
                 }
-                cluster.reconcile(data_dir)?;
-                Ok(cluster.follow_join(data_dir)?)
+                supervisor.reconcile(data_dir)?;
+                Ok(supervisor.follow_join(data_dir)?)
             });
             match round.await {
                 Ok(ControlFlow::Break(())) => return,
@@ -135,13 +181,13 @@ impl Cluster {
 
     /// Records the end of this process's join. Breaks if it was rolled back.
     fn follow_join(&self, data_dir: &mut DataDir) -> Result<ControlFlow<()>, Error> {
-        let Some(id) = self.local_node().filter(|_| data_dir.is_joining()) else {
+        let Some(id) = self.nodes.local_node().filter(|_| data_dir.is_joining()) else {
             return Ok(ControlFlow::Continue(()));
         };
-        let progress = self.view().join_progress(id, Duration::ZERO);
+        let progress = self.nodes.view().join_progress(id, Duration::ZERO);
         // A node that was added and removed between two rounds looks as if it was never added.
         let was_member = |node: &NodeHandle| node.last_turn().was_member;
-        let was_member = self.state().nodes.get(&id).is_some_and(was_member);
+        let was_member = self.nodes.state().nodes.get(&id).is_some_and(was_member);
         match progress {
             _ if was_member => data_dir.record_admission()?,
             JoinProgress::Admitted => data_dir.record_admission()?,
@@ -151,46 +197,42 @@ impl Cluster {
         Ok(ControlFlow::Continue(()))
     }
 
-    /// Returns the former members that still have hints to deliver, or a directory to move aside.
-    pub(super) fn departing(&self, view: &View) -> Vec<NodeId> {
-        let members = view.members();
-        let is_departing = |report: &NodeReport| match self.peers {
-            Some(_) => report.is_running() && report.hints > 0,
-            None => !report.is_running() || report.layout.is_some(),
-        };
-        let reports = view.reports.iter();
-        reports
-            .filter(|(id, report)| !members.contains_key(id) && is_departing(report))
-            .map(|(&id, _)| id)
-            .collect()
-    }
-
     /// Stops all nodes and waits for them to close their directories.
-    pub async fn stop(self: &Arc<Self>) {
-        self.announce_stop().await;
-        let stopped = self.exclusively(|cluster, data_dir| {
-            let mut running = cluster.current_nodes(data_dir);
-            cluster.state().nodes.values().for_each(NodeHandle::stop);
+    pub(super) async fn stop(self: &Arc<Self>) {
+        self.nodes.announce_stop().await;
+        let stopped = self.exclusively(|supervisor, data_dir| {
+            let mut running = supervisor.current_nodes(data_dir);
+            supervisor
+                .nodes
+                .state()
+                .nodes
+                .values()
+                .for_each(NodeHandle::stop);
             wait_until("the nodes to stop", || {
-                cluster.state().nodes.values().all(NodeHandle::has_exited)
+                supervisor
+                    .nodes
+                    .state()
+                    .nodes
+                    .values()
+                    .all(NodeHandle::has_exited)
             })?;
-            cluster.rescue_all_files(data_dir);
+            rescue_all_files(&supervisor.nodes, data_dir);
             running.retain(|&id| data_dir.is_in_place(id));
             data_dir.renew_stamps(&running);
             // A restored node refuses the members that its snapshot does not list.
-            cluster.save_contacts(data_dir);
-            Ok(cluster.follow_join(data_dir).map(drop)?)
+            supervisor.nodes.save_contacts(data_dir);
+            Ok(supervisor.follow_join(data_dir).map(drop)?)
         });
         if let Err(error) = stopped.await {
             tracing::warn!(%error, "the shutdown is incomplete");
         }
         // A peer answers only after it has read the node's last replies.
-        self.refresh().await;
+        self.nodes.refresh().await;
     }
 
     /// Returns the local nodes that are serving from the directory at their path.
     fn current_nodes(&self, data_dir: &DataDir) -> Vec<NodeId> {
-        let mut nodes: Vec<_> = self.view().serving().map(|(id, _)| id).collect();
+        let mut nodes: Vec<_> = self.nodes.view().serving().map(|(id, _)| id).collect();
         nodes.retain(|&id| data_dir.nodes().contains(&id) && data_dir.is_in_place(id));
         nodes
     }
@@ -198,17 +240,17 @@ impl Cluster {
     pub(super) fn start_node(&self, id: NodeId, data_dir: &mut DataDir) -> Result<(), Error> {
         data_dir.register(id)?;
         let started = start(&[id], data_dir, &self.transport);
-        self.state_mut().nodes.extend(started);
+        self.nodes.insert(started);
         Ok(())
     }
 
     fn reconcile(&self, data_dir: &mut DataDir) -> Result<(), Error> {
-        let view = self.view();
+        let view = self.nodes.view();
         let (version, members) = (view.layout.stage().version, view.members());
         // If only stale nodes are running, their layout says nothing about the others.
         let is_current = version >= data_dir.layout_version();
         let mut wanted = data_dir.nodes();
-        if is_current && self.peers.is_none() {
+        if is_current && self.nodes.peers().is_none() {
             wanted = members
                 .keys()
                 .copied()
@@ -219,8 +261,8 @@ impl Cluster {
         let mut rescued = Ok(());
         for id in wanted {
             let is_due = |node: &NodeHandle| node.has_exited() && node.age() >= RESTART_PAUSE;
-            let is_due = self.state().nodes.get(&id).is_none_or(is_due);
-            match is_due.then(|| self.rescue_files(id, data_dir)) {
+            let is_due = self.nodes.state().nodes.get(&id).is_none_or(is_due);
+            match is_due.then(|| rescue_files(&self.nodes, id, data_dir)) {
                 Some(Ok(true)) => self.start_node(id, data_dir)?,
                 Some(Err(error)) => rescued = Err(error),
                 Some(Ok(false)) | None => {}
@@ -233,7 +275,7 @@ impl Cluster {
         }
         self.rescue_change(&view);
         data_dir.record_layout_version(version)?;
-        if let Some(Peers { network, .. }) = &self.peers {
+        if let Some(Peers { network, .. }) = self.nodes.peers() {
             network.forget_unless(|id| !is_current || members.contains_key(&id));
             data_dir.record_network(network, &view.layout)?;
         } else if is_current && view.is_settled() {
@@ -245,7 +287,7 @@ impl Cluster {
             }
         }
         let retired = data_dir.retired_with_set_aside_files();
-        self.state_mut().retired_with_set_aside_files = retired;
+        self.nodes.set_retired_with_set_aside_files(retired);
         rescued
     }
 
@@ -259,11 +301,13 @@ impl Cluster {
             .reports
             .iter()
             .filter(|(_, report)| report.is_running());
-        let current = running.filter_map(|(&id, _)| Some((id, self.current_report(id)?)));
+        let current = running.filter_map(|(&id, _)| Some((id, self.nodes.current_report(id)?)));
         let view = View::new(&view.layout, current.collect());
         // If the successor runs in another process, this fails here and succeeds there.
         if let Some(Submission { node, command }) = view.rescue()
-            && let Err(error) = self.send(node, Job::Input(Input::Admin { id: None, command }))
+            && let Err(error) = self
+                .nodes
+                .send(node, Job::Input(Input::Admin { id: None, command }))
         {
             tracing::debug!(%error, "cannot take over the change");
         }
@@ -272,6 +316,7 @@ impl Cluster {
     /// Stops a former member, or moves its directory aside once it has stopped.
     fn retire(&self, id: NodeId, data_dir: &mut DataDir) -> Result<(), Error> {
         if let Some(node) = self
+            .nodes
             .state()
             .nodes
             .get(&id)
@@ -282,7 +327,7 @@ impl Cluster {
         }
         data_dir.retire(id)?;
         self.transport.detach(id);
-        self.state_mut().nodes.remove(&id);
+        self.nodes.remove(id);
         tracing::info!(node = id.0, "retired a former node");
         Ok(())
     }

@@ -7,46 +7,44 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::protocol::layout::Layout;
 
 use super::health::part;
-use super::{Cluster, View};
+use super::{Nodes, View};
 
-impl Cluster {
-    pub(super) fn warnings(&self, view: &View) -> Vec<String> {
-        let losses = loss_warning(view).into_iter();
-        let losses = losses.chain(self.set_aside_warnings(view));
-        let losses = losses.chain(slow_disk_warning(view, view.reports.keys().copied()));
-        let Some(peers) = &self.peers else {
-            return losses.collect();
-        };
-        let links = peers.network.links();
-        let clocks = links.iter().filter_map(|link| link.clock_warning());
-        let hints = self.departing(view).into_iter().map(|id| {
-            format!(
-                "node {} has left, but still holds hints; keep its process running",
-                id.0
-            )
-        });
-        let stranger = peers.network.stranger_warning();
-        let founding = peers.network.other_founding();
-        let founding = founding.map(|address| founding_warning(peers.local.id, &address));
-        losses
-            .chain(founding)
-            .chain(stranger)
-            .chain(clocks)
-            .chain(hints)
-            .collect()
-    }
+pub(super) fn warnings(nodes: &Nodes, view: &View) -> Vec<String> {
+    let losses = loss_warning(view).into_iter();
+    let losses = losses.chain(set_aside_warnings(nodes, view));
+    let losses = losses.chain(slow_disk_warning(view, view.reports.keys().copied()));
+    let Some(peers) = nodes.peers() else {
+        return losses.collect();
+    };
+    let links = peers.network.links();
+    let clocks = links.iter().filter_map(|link| link.clock_warning());
+    let hints = nodes.departing(view).into_iter().map(|id| {
+        format!(
+            "node {} has left, but still holds hints; keep its process running",
+            id.0
+        )
+    });
+    let stranger = peers.network.stranger_warning();
+    let founding = peers.network.other_founding();
+    let founding = founding.map(|address| founding_warning(peers.local.id, &address));
+    losses
+        .chain(founding)
+        .chain(stranger)
+        .chain(clocks)
+        .chain(hints)
+        .collect()
+}
 
-    fn set_aside_warnings(&self, view: &View) -> Vec<String> {
-        let reports = view.reports.iter();
-        let keepers = reports.filter(|(_, report)| report.set_aside_files > 0);
-        let current = keepers
-            .map(|(&id, _)| set_aside_warning(&format!("node {}", id.0), self.directory(id)));
-        let retired = self.state().retired_with_set_aside_files.clone();
-        let former = retired
-            .iter()
-            .map(|path| set_aside_warning("a former node", path.display()));
-        current.chain(former).collect()
-    }
+fn set_aside_warnings(nodes: &Nodes, view: &View) -> Vec<String> {
+    let reports = view.reports.iter();
+    let keepers = reports.filter(|(_, report)| report.set_aside_files > 0);
+    let current =
+        keepers.map(|(&id, _)| set_aside_warning(&format!("node {}", id.0), nodes.directory(id)));
+    let retired = nodes.state().retired_with_set_aside_files.clone();
+    let former = retired
+        .iter()
+        .map(|path| set_aside_warning("a former node", path.display()));
+    current.chain(former).collect()
 }
 
 /// Names those of `nodes` whose disks are too slow for the request deadline, or have just been.

@@ -12,7 +12,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_wire::{Call, Reply};
 use tokio::time::{interval, sleep};
 
-use super::Cluster;
+use super::Nodes;
 use super::view::no_node;
 use crate::api_error::ApiResult;
 use crate::backend::{WriteLog, WriteReport, Writes};
@@ -22,8 +22,16 @@ const MEMBERS_INTERVAL: Duration = Duration::from_secs(1);
 /// The pause between two reads of one log, which batches the writes of a busy node.
 const READ_INTERVAL: Duration = Duration::from_millis(10);
 
-impl Cluster {
-    pub(super) async fn follow_members(&self, report: WriteReport<'_>) {
+pub(super) struct WriteLogs<'a> {
+    nodes: &'a Nodes,
+}
+
+impl<'a> WriteLogs<'a> {
+    pub(super) const fn new(nodes: &'a Nodes) -> Self {
+        Self { nodes }
+    }
+
+    pub(super) async fn follow_members(self, report: WriteReport<'_>) {
         let (mut followed, mut positions) = (BTreeSet::new(), BTreeMap::new());
         let mut following = FuturesUnordered::new();
         let mut ticks = interval(MEMBERS_INTERVAL);
@@ -34,7 +42,7 @@ impl Cluster {
                     positions.insert(id, position);
                 }
                 _ = ticks.tick() => {
-                    let members = self.view().members().into_keys().collect::<Vec<_>>();
+                    let members = self.nodes.view().members().into_keys().collect::<Vec<_>>();
                     for id in members.into_iter().filter(|&id| followed.insert(id)) {
                         following.push(self.follow_node(id, positions.remove(&id).flatten(), report));
                     }
@@ -59,7 +67,7 @@ impl Cluster {
     }
 
     async fn read_log(&self, id: NodeId, position: Option<u64>) -> ApiResult<(Writes, u64)> {
-        let Some(link) = self.link(id) else {
+        let Some(link) = self.nodes.link(id) else {
             return Ok(self.local_log(id)?.read(position).await);
         };
         match link.ask(Call::Writes(position)).await? {
@@ -77,7 +85,7 @@ impl Cluster {
     }
 
     fn local_log(&self, id: NodeId) -> ApiResult<WriteLog> {
-        let state = self.state();
+        let state = self.nodes.state();
         let node = state.nodes.get(&id).filter(|node| !node.has_exited());
         Ok(node.ok_or_else(no_node)?.write_log().clone())
     }

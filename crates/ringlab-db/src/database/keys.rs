@@ -77,7 +77,7 @@ impl Database {
         let cluster = open.store.local_cluster()?;
         let deployment = cluster.deployment();
         let request = deployment.read_request(key, quorum).ok()?;
-        Some((cluster.read_directly(request)?, deployment))
+        Some((cluster.requests().read_directly(request)?, deployment))
     }
 
     /// Stores a value in place of whatever the key holds.
@@ -242,7 +242,7 @@ impl Database {
             open.scheduler.note_single_request(Instant::now());
             let reply = open.backend.execute(&operation).await;
             reply.map_err(|error| match open.store.local_cluster() {
-                Some(cluster) => cluster.suggest_quorum(error, &operation),
+                Some(cluster) => cluster.diagnosis().suggest_quorum(error, &operation),
                 None => error,
             })
         };
@@ -274,6 +274,6 @@ impl Database {
     /// Reads a page on this thread. Returns `None` instead of waiting for a node or failing.
     fn list_directly(&self, scan: &Scan) -> Option<api::Page> {
         let open = self.state.enter().ok()?;
-        open.store.local_cluster()?.list_directly(scan)
+        open.store.local_cluster()?.scans().list_directly(scan)
     }
 }

@@ -68,8 +68,8 @@ async fn status(State(app): AppState) -> Json<StoreStatus> {
         Store::Ringlab(cluster) => {
             cluster.refresh().await;
             StoreStatus::Ringlab(Status {
-                releases: cluster.releases(),
-                ..cluster.status()
+                releases: cluster.monitor().releases(),
+                ..cluster.monitor().status()
             })
         }
         Store::Valkey(gateway) => {
@@ -139,8 +139,12 @@ async fn replace_node(State(app): AppState, id: IdPath, uri: Uri) -> Reply<Plan>
 )]
 async fn accept_loss(State(app): AppState, id: IdPath, uri: Uri) -> HttpResult<Json<Status>> {
     Query::parse(&uri, &[])?;
-    app.store.cluster()?.accept_loss(node_id(id)?).await?;
-    Ok(Json(app.store.cluster()?.status()))
+    app.store
+        .cluster()?
+        .admin()
+        .accept_loss(node_id(id)?)
+        .await?;
+    Ok(Json(app.store.cluster()?.monitor().status()))
 }
 
 /// Cancel the change in progress, unless it is committed
@@ -153,9 +157,13 @@ async fn cancel_change(State(app): AppState, uri: Uri) -> Reply<Status> {
     let progress = app
         .store
         .cluster()?
+        .admin()
         .cancel(wait(&Query::parse(&uri, &["wait"])?)?)
         .await?;
-    Ok((status_code(progress), Json(app.store.cluster()?.status())))
+    Ok((
+        status_code(progress),
+        Json(app.store.cluster()?.monitor().status()),
+    ))
 }
 
 /// Verify checksums, compare the replicas of every key, and reconcile those that differ
@@ -174,8 +182,8 @@ async fn repair(State(app): AppState, uri: Uri) -> Reply<Status> {
     let query = Query::parse(&uri, &["node", "wait"])?;
     let node = query.number("node", 0..=u32::MAX)?.map(NodeId);
     let cluster = app.store.cluster()?;
-    let progress = cluster.repair(node, wait(&query)?).await?;
-    Ok((status_code(progress), Json(cluster.status())))
+    let progress = cluster.admin().repair(node, wait(&query)?).await?;
+    Ok((status_code(progress), Json(cluster.monitor().status())))
 }
 
 /// Reclaim the space of overwritten and deleted values
@@ -194,8 +202,8 @@ async fn compact(State(app): AppState, uri: Uri) -> Reply<Status> {
     let query = Query::parse(&uri, &["node", "wait"])?;
     let node = query.number("node", 0..=u32::MAX)?.map(NodeId);
     let cluster = app.store.cluster()?;
-    let progress = cluster.compact(node, wait(&query)?).await?;
-    Ok((status_code(progress), Json(cluster.status())))
+    let progress = cluster.admin().compact(node, wait(&query)?).await?;
+    Ok((status_code(progress), Json(cluster.monitor().status())))
 }
 
 /// Show every setting
@@ -204,7 +212,7 @@ async fn compact(State(app): AppState, uri: Uri) -> Reply<Status> {
     responses((status = 200, description = "The settings", body = SettingList)),
 )]
 async fn get_settings(State(app): AppState) -> HttpResult<Json<SettingList>> {
-    Ok(Json(app.store.cluster()?.settings()))
+    Ok(Json(app.store.cluster()?.monitor().settings()))
 }
 
 /// Change settings
@@ -229,8 +237,16 @@ async fn change_settings(State(app): AppState, uri: Uri, body: Body) -> Reply<Se
     let values = values
         .collect::<Result<_, _>>()
         .map_err(|error| ApiError::bad_request(explain_setting(&error)))?;
-    let progress = app.store.cluster()?.change_settings(values, wait).await?;
-    Ok((status_code(progress), Json(app.store.cluster()?.settings())))
+    let progress = app
+        .store
+        .cluster()?
+        .admin()
+        .change_settings(values, wait)
+        .await?;
+    Ok((
+        status_code(progress),
+        Json(app.store.cluster()?.monitor().settings()),
+    ))
 }
 
 async fn change(app: &App, uri: &Uri, edit: Edit) -> Reply<Plan> {
@@ -240,7 +256,7 @@ async fn change(app: &App, uri: &Uri, edit: Edit) -> Reply<Plan> {
         force: query.flag("force")?,
         wait: wait(&query)?,
     };
-    let plan = app.store.cluster()?.change(edit, options).await?;
+    let plan = app.store.cluster()?.admin().change(edit, options).await?;
     Ok((status_code(plan.state), Json(plan)))
 }
 

@@ -128,6 +128,7 @@ async fn coordinator_get(State(app): AppState, uri: Uri) -> ClassicResult<Respon
 async fn coordinator_add_node(State(app): AppState) -> ClassicResult<StatusCode> {
     app.store
         .cluster()?
+        .admin()
         .change(Edit::Add(NewNode::default()), ChangeOptions::default())
         .await?;
     Ok(StatusCode::CREATED)
@@ -142,12 +143,13 @@ async fn coordinator_add_node(State(app): AppState) -> ClassicResult<StatusCode>
 async fn coordinator_remove_node(State(app): AppState, uri: Uri) -> ClassicResult<()> {
     let unknown = || Code::Internal.error("no node has ever had this id; see /v1/admin/status");
     let id = NodeId(last_segment(&uri).parse().map_err(|_| unknown())?);
-    if app.store.cluster()?.has_departed(id).await? {
+    if app.store.cluster()?.admin().has_departed(id).await? {
         return Ok(());
     }
     match app
         .store
         .cluster()?
+        .admin()
         .change(Edit::Remove(id), ChangeOptions::default())
         .await
     {

@@ -47,7 +47,7 @@ async fn readyz(State(app): AppState) -> HttpResult<&'static str> {
 )]
 async fn node_readyz(State(app): AppState) -> HttpResult<&'static str> {
     match app.store.cluster() {
-        Ok(cluster) => cluster.check_process_ready()?,
+        Ok(cluster) => cluster.health().check_process_ready()?,
         Err(_) => app.store.check_serves_keys()?,
     }
     Ok("ok")
@@ -71,5 +71,5 @@ async fn any_readyz(State(app): AppState) -> HttpResult<&'static str> {
     responses((status = 200, description = "The health", body = Health)),
 )]
 async fn health(State(app): AppState) -> HttpResult<Json<Health>> {
-    Ok(Json(app.store.cluster()?.health()))
+    Ok(Json(app.store.cluster()?.health().document()))
 }

@@ -17,7 +17,7 @@ use prometheus_client::registry::Registry;
 use ringlab_client::{Health, NodeCondition, NodeStatus, OperationKind, Traffic};
 use ringlab_core::internal::supervision::Counters;
 use ringlab_db::internal::backend::Usage;
-use ringlab_db::internal::cluster::Cluster;
+use ringlab_db::internal::cluster::NodeHost;
 use ringlab_db::internal::store::Store;
 use utoipa_axum::routes;
 
@@ -322,9 +322,9 @@ fn register_health(registry: &mut Registry, health: &Health) {
     registry.register("ring_ratio", "The share of the ring in a condition", shares);
 }
 
-fn register_cluster(registry: &mut Registry, cluster: &Cluster) {
-    let (status, counters) = (cluster.status(), cluster.counters());
-    register_health(registry, &cluster.health());
+fn register_cluster(registry: &mut Registry, cluster: &NodeHost) {
+    let (status, counters) = (cluster.monitor().status(), cluster.monitor().counters());
+    register_health(registry, &cluster.health().document());
     for (name, help, value) in [
         (
             "layout_version",

@@ -30,7 +30,7 @@ pub(super) fn routes() -> Routes {
 )]
 async fn overview(State(app): AppState) -> Json<Overview> {
     let placement = match &app.store {
-        Store::Ringlab(cluster) => Placement::Ring(cluster.overview()),
+        Store::Ringlab(cluster) => Placement::Ring(cluster.monitor().overview()),
         Store::Valkey(gateway) => Placement::Slots(gateway.overview().await),
     };
     Json(Overview {

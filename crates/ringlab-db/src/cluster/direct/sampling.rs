@@ -15,13 +15,13 @@ thread_local! {
     static PHASE: Cell<u64> = const { Cell::new(0) };
 }
 
-pub(in crate::cluster) struct RepairSampling {
+pub(super) struct RepairSampling {
     suspicious_gets: AtomicU32,
 }
 
 impl RepairSampling {
     /// Starts with a suspicion, because a crash may have cut writes short.
-    pub(in crate::cluster) const fn new() -> Self {
+    pub(super) const fn new() -> Self {
         Self {
             suspicious_gets: AtomicU32::new(GETS_AFTER_SUSPICION),
         }

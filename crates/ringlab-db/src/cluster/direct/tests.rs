@@ -8,22 +8,24 @@ use tempfile::TempDir;
 
 use super::*;
 use crate::Config;
-use crate::cluster::NoGate;
+use crate::cluster::{NoGate, NodeHost};
 use crate::driver::Job;
 
-async fn three_nodes() -> (Arc<Cluster>, TempDir) {
+async fn three_nodes() -> (Arc<NodeHost>, TempDir) {
     let directory = tempfile::tempdir().unwrap();
     let config = Config {
         data: directory.path().join("data"),
         nodes: Some(3),
         ..Config::default()
     };
-    let cluster = Cluster::start(&config, None, &NoGate).await;
+    let cluster = NodeHost::start(&config, None, &NoGate).await;
     (cluster.unwrap(), directory)
 }
 
-fn get(cluster: &Cluster) -> Option<Siblings> {
-    cluster.read_directly(Request::get(Key::new(b"key").unwrap()))
+fn get(cluster: &NodeHost) -> Option<Siblings> {
+    cluster
+        .requests
+        .read_directly(Request::get(Key::new(b"key").unwrap()))
 }
 
 /// Repeats `attempt` until it succeeds, because a node's timers make it busy now and then.
@@ -38,10 +40,17 @@ async fn eventually<T>(attempt: impl Fn() -> Option<T>) {
 #[tokio::test]
 async fn a_reader_does_not_turn_another_away() {
     let (cluster, _directory) = three_nodes().await;
-    let nodes = Vec::from_iter(cluster.state().nodes.values().map(|it| it.idle().clone()));
+    let nodes = Vec::from_iter(
+        cluster
+            .nodes
+            .state()
+            .nodes
+            .values()
+            .map(|it| it.idle().clone()),
+    );
     for node in nodes {
         eventually(|| {
-            let _sequencer = cluster.write_order.shared_sequencer();
+            let _sequencer = cluster.requests.write_order().shared_sequencer();
             node.while_read(|| get(&cluster))
         })
         .await;
@@ -53,8 +62,8 @@ async fn a_reader_does_not_turn_another_away() {
 async fn a_node_that_waits_for_a_reader_turns_the_others_away() {
     const THREADS: usize = 32;
     let (cluster, _directory) = three_nodes().await;
-    let id = *cluster.state().nodes.keys().next().unwrap();
-    let node = cluster.state().nodes[&id].idle().clone();
+    let id = *cluster.nodes.state().nodes.keys().next().unwrap();
+    let node = cluster.nodes.state().nodes[&id].idle().clone();
     // A thread's shard of the lock depends on how many others are alive, so these try many shards.
     let admits_others = || {
         let all_alive = Barrier::new(THREADS);
@@ -70,7 +79,10 @@ async fn a_node_that_waits_for_a_reader_turns_the_others_away() {
     };
     eventually(|| {
         node.while_read(|| {
-            cluster.send(id, Job::Inspect(Box::new(|_| ()))).unwrap();
+            cluster
+                .nodes
+                .send(id, Job::Inspect(Box::new(|_| ())))
+                .unwrap();
             let deadline = Instant::now() + Duration::from_secs(60);
             while admits_others() {
                 assert!(Instant::now() < deadline, "readers kept entering");
@@ -99,22 +111,25 @@ async fn only_a_listing_of_keys_with_an_overlapping_quorum_passes_a_busy_node() 
         let mut scan = Scan::new(Vec::new(), Quorum::default());
         scan.quorum.r = Some(r);
         (scan.order, scan.content) = (Order::Required, content);
-        cluster.list_directly(&scan)
+        cluster.scans.list_directly(&scan)
     };
     // A node sorts its keys on its own thread, for the first listing.
     let mut scan = Scan::new(Vec::new(), Quorum::default());
     scan.order = Order::Required;
-    cluster.scan_page(&scan).await.unwrap();
+    cluster.scans.page(&scan).await.unwrap();
     eventually(|| list(Content::Entries, 1)).await;
 
-    let id = *cluster.state().nodes.keys().next().unwrap();
+    let id = *cluster.nodes.state().nodes.keys().next().unwrap();
     let (has_begun, began) = mpsc::channel();
     let (end, has_ended) = mpsc::channel::<()>();
     let occupy = move |_: &_| {
         has_begun.send(()).unwrap();
         has_ended.recv().unwrap_err();
     };
-    cluster.send(id, Job::Inspect(Box::new(occupy))).unwrap();
+    cluster
+        .nodes
+        .send(id, Job::Inspect(Box::new(occupy)))
+        .unwrap();
     began.recv().unwrap();
     eventually(|| list(Content::Keys, 2)).await;
     for (content, r) in [

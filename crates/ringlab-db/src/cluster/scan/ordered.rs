@@ -6,18 +6,18 @@ use ringlab_core::internal::storage::Wait;
 use ringlab_core::ring::NodeId;
 use ringlab_wire::{Call, Reply};
 
-use super::within_deadline;
+use super::{Scans, within_deadline};
 use crate::api_error::ApiResult;
-use crate::cluster::{Cluster, View};
+use crate::cluster::View;
 
-impl Cluster {
+impl Scans {
     /// Reads a page on the caller's thread, or returns `None` if that would mean waiting or failing.
     pub(crate) fn list_directly(&self, scan: &Scan) -> Option<Page> {
         // The page ends before another could miss its slot, so a free one is enough.
-        if self.peers.is_some() || !scan.is_ordered() || !self.limits.scans.has_room() {
+        if self.nodes.peers().is_some() || !scan.is_ordered() || !self.slots.has_room() {
             return None;
         }
-        let view = self.view();
+        let view = self.nodes.view();
         let plan = plan(scan, &view).ok()?;
         let (may_skip_nodes, mut has_skipped_node) = (plan.may_skip_nodes(), false);
         let ask = |id, request| {
@@ -53,7 +53,7 @@ impl Cluster {
             return Some(answer);
         }
         let answer = async {
-            let Some(link) = self.link(id) else {
+            let Some(link) = self.nodes.link(id) else {
                 return self
                     .read_node(id, move |node| request.read(node, Wait::Allowed))
                     .await;
@@ -74,7 +74,7 @@ impl Cluster {
         view: &View,
     ) -> Option<IndexAnswer> {
         view.reports.get(&id).filter(|report| report.is_serving())?;
-        let node = self.state().nodes.get(&id)?.idle().clone();
+        let node = self.nodes.state().nodes.get(&id)?.idle().clone();
         node.read_index(request)
     }
 

@@ -10,11 +10,9 @@ use ringlab_core::internal::api::{Write, Written};
 use ringlab_core::store::Client;
 use ringlab_core::store::model::version::Siblings;
 
-use super::Cluster;
-use super::ordering::Turns;
-use super::requests::Coordinator;
+use super::{Coordinator, Requests, Turns};
 use crate::api_error::ApiResult;
-use crate::backend::{Backend, largest_value};
+use crate::backend::largest_value;
 
 /// Results, each with the position of its write among all writes.
 type Results = Vec<(usize, ApiResult<Siblings>)>;
@@ -28,14 +26,17 @@ struct Group {
     turns: Turns,
 }
 
-impl Cluster {
+impl Requests {
     /// Stores writes to distinct keys, and returns their results in order.
-    pub(super) async fn write_grouped(&self, writes: &[&Write]) -> Vec<ApiResult<Written>> {
+    pub(in crate::cluster) async fn write_grouped(
+        &self,
+        writes: &[&Write],
+    ) -> Vec<ApiResult<Written>> {
         let per_slot = self.writes_per_slot(largest_value(writes.iter().copied()));
         let mut groups = BTreeMap::new();
         let (mut results, mut singles) = (Vec::with_capacity(writes.len()), Vec::new());
         for (index, write) in writes.iter().enumerate() {
-            match self.deployment().write_request(write) {
+            match self.nodes.deployment().write_request(write) {
                 Ok(write) => {
                     singles.extend(self.add_to_group(&mut groups, index, self.client(write)))
                 }
@@ -49,7 +50,7 @@ impl Cluster {
         results.extend(grouped.into_iter().flatten().chain(singles));
         results.sort_by_key(|(index, _)| *index);
         let written = |(index, record): (usize, ApiResult<Siblings>)| {
-            Ok(self.deployment().written(writes[index], &record?))
+            Ok(self.nodes.deployment().written(writes[index], &record?))
         };
         results.into_iter().map(written).collect()
     }
@@ -78,7 +79,7 @@ impl Cluster {
     async fn execute_group(&self, to: Coordinator, mut group: Group, per_slot: usize) -> Results {
         let slots = group.clients.len().div_ceil(per_slot);
         let sent = async {
-            let _slots = self.limits.operations.borrow(slots).await?;
+            let _slots = self.operations.borrow(slots).await?;
             self.send_rounds(to, &mut group.clients, group.turns).await
         };
         if let Err(error) = sent.await {
