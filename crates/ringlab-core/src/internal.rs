@@ -7,10 +7,10 @@
 pub mod api {
     pub use crate::store::api::{
         ApiResult, Arguments, Bounds, Change, Conditions, Content, Counted, Deployment, Entry,
-        Evaluation, Increment, IndexAnswer, IndexRequest, IndexSlice, KEY_BYTES_MAX, Listing,
-        ListingArguments, Object, Operation, Order, OrderedPlan, Page, Precondition, Presentation,
-        Quorum, REQUESTS_MAX, Remedy, Reply, Scan, ScanPlan, Slice, SortedKeys, Surface,
-        TTL_SECONDS, Touch, Update, UpdateQueues, Versions, Watch, Write, Written,
+        Evaluation, Exclusion, Increment, IndexAnswer, IndexRequest, IndexSlice, KEY_BYTES_MAX,
+        Listing, ListingArguments, Object, Operation, Order, OrderedPlan, Page, Precondition,
+        Presentation, Quorum, REQUESTS_MAX, Remedy, Reply, Scan, ScanPlan, Slice, SortedKeys,
+        Surface, TTL_SECONDS, Touch, Update, UpdateQueues, Versions, Watch, Write, Written,
         no_space_to_copy, record_of, suggest_quorum, writes_per_slot,
     };
 }

@@ -45,7 +45,7 @@ mod warnings;
 use std::sync::Arc;
 
 use ringlab_client::{NewNode, Plan};
-use ringlab_core::internal::api::Deployment;
+use ringlab_core::internal::api::{Deployment, Surface};
 use ringlab_core::ring::Ring;
 use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::protocol::layout::Layout;
@@ -73,6 +73,7 @@ pub use self::status::Monitor;
 use self::supervisor::Supervisor;
 use self::view::View;
 use crate::driver::transport::{InProcess, Transport};
+use crate::terms::Terms;
 use crate::{Config, Error};
 
 /// Runs the nodes of this process, and is its way into their cluster.
@@ -154,7 +155,8 @@ impl NodeHost {
             Some(layout) => layout,
             None if has_peers && failure.is_none() => unknown_layout(),
             None => {
-                let problem = explain_failed_start(failure.as_deref(), has_peers);
+                let problem =
+                    explain_failed_start(failure.as_deref(), has_peers, config.option_surface);
                 return Err(Error::data(&config.data, problem));
             }
         };
@@ -176,7 +178,12 @@ impl NodeHost {
         let write_order = epoch.map(WriteOrder::in_epoch).unwrap_or_default();
         let supervisor = Arc::new(Supervisor::new(nodes.clone(), data_dir, transport));
         Ok(Self {
-            requests: Requests::new(nodes.clone(), write_order, saved_epoch),
+            requests: Requests::new(
+                nodes.clone(),
+                write_order,
+                saved_epoch,
+                config.request_surface,
+            ),
             scans: Scans::new(nodes.clone()),
             admin: Admin::new(nodes.clone(), supervisor.clone()),
             nodes,
@@ -186,12 +193,15 @@ impl NodeHost {
 }
 
 /// Describes the `failure` of a process none of whose nodes has a layout, with the remedy.
-fn explain_failed_start(failure: Option<&str>, has_peers: bool) -> String {
+fn explain_failed_start(failure: Option<&str>, has_peers: bool, surface: Surface) -> String {
     let last_resort = if has_peers {
         "move the node's directory away, and it refills from its peers"
     } else {
-        "restore them, or import a backup into a new directory; `ringlab export --data DIR --salvage` \
-         makes one from what is left; an import brings back keys that were deleted since the backup"
+        &format!(
+            "restore them, or import a backup into a new directory; {} makes one from what is left; an \
+             import brings back keys that were deleted since the backup",
+            Terms::of(surface).salvaging_export
+        )
     };
     match failure {
         None => format!("no node can start (their directories are empty); {last_resort}"),

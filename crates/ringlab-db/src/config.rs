@@ -7,10 +7,12 @@ pub(crate) mod valkey;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use ringlab_core::internal::api::Surface;
 use ringlab_core::internal::storage::CACHE_BYTES;
 
 pub use self::peering::Peering;
 use crate::Error;
+use crate::terms::Terms;
 
 /// Maximum number of nodes in a cluster.
 pub(crate) const NODES_MAX: u32 = 64;
@@ -39,6 +41,10 @@ pub struct Config {
     pub watches_max: usize,
     /// How long [`Database::close`](crate::Database::close) waits for the calls in progress.
     pub shutdown_timeout: Duration,
+    /// The interface that these options came from, whose terms the errors of a start use.
+    pub(crate) option_surface: Surface,
+    /// The interface that requests come from, whose terms their errors use.
+    pub(crate) request_surface: Surface,
 }
 
 /// The PEM files that identify a TLS server or client.
@@ -72,14 +78,28 @@ impl Default for Config {
             cache_bytes: 32 << 20,
             watches_max: 20_000,
             shutdown_timeout: Duration::from_secs(10),
+            option_surface: Surface::Rust,
+            request_surface: Surface::Rust,
         }
     }
 }
 
 impl Config {
+    /// Makes these the options of a server's store. The server's own came from `option_surface`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn for_server(self, option_surface: Surface) -> Self {
+        Self {
+            option_surface,
+            request_surface: Surface::Http,
+            ..self
+        }
+    }
+
     /// Checks the options of the store, and their agreement with a server's `peering`.
     #[doc(hidden)]
     pub fn check(&self, peering: Option<&Peering>) -> Result<(), Error> {
+        let terms = Terms::of(self.option_surface);
         let problem = if !cfg!(unix) {
             "the server needs Unix to make writes durable; on Windows, use WSL".to_owned()
         } else if self
@@ -92,11 +112,25 @@ impl Config {
         } else if self.backend.as_ref().is_some_and(|backend| backend.w == 0) {
             "the backend's w counts the primary, so it must be at least 1".to_owned()
         } else if peering.is_some() && self.backend.is_some() {
-            "a gateway has no peers; use either --backend, or --peer-listen and --join".to_owned()
+            let Terms {
+                backend,
+                peering,
+                join,
+                ..
+            } = terms;
+            format!("a gateway has no peers; use either {backend}, or {peering} and {join}")
         } else if peering.is_some() && self.nodes.is_some_and(|nodes| nodes != 1) {
-            "a process with peers runs one node; omit --nodes, and use --join and --expect"
-                .to_owned()
-        } else if let Some(problem) = peering.and_then(Peering::problem) {
+            let Terms {
+                unset,
+                nodes,
+                join,
+                expect,
+                ..
+            } = terms;
+            format!(
+                "a process with peers runs one node; {unset} {nodes}, and use {join} and {expect}"
+            )
+        } else if let Some(problem) = peering.and_then(|peering| peering.problem(&terms)) {
             problem
         } else if !CACHE_BYTES.contains(&self.cache_bytes) {
             format!("the cache can have at most {} bytes", CACHE_BYTES.end())

@@ -23,7 +23,7 @@ use self::lifecycle::State;
 pub use self::watch::Watcher;
 use crate::api_error::{ApiError, Code};
 use crate::config::valkey;
-use crate::{Config, Error, advice};
+use crate::{Config, Error};
 
 /// A durable key-value store inside the calling program. It does not listen on any socket.
 ///
@@ -121,9 +121,9 @@ impl Database {
     /// Fails like [`open`](Self::open) and [`connect`](Self::connect), or if an option is invalid.
     pub async fn with_config(mut config: Config) -> Result<Self, Error> {
         config.check_all_apply()?;
-        config.check(None).map_err(Error::for_library)?;
+        config.check(None)?;
         config.resolve_paths()?;
-        let state = Arc::new(State::open(config).await.map_err(Error::for_library)?);
+        let state = Arc::new(State::open(config).await?);
         let session = kv::Session::with_client_per_clone();
         Ok(Self { state, session })
     }
@@ -145,12 +145,6 @@ impl Database {
     pub async fn close(&self) {
         self.state.close().await;
     }
-}
-
-/// Words an error's advice for a program.
-fn for_library(mut error: ApiError) -> ApiError {
-    error.message = advice::without_commands(&error.message);
-    error
 }
 
 fn closed() -> ApiError {

@@ -8,8 +8,6 @@ use ringlab_core::internal::api::Surface;
 use ringlab_core::store::storage::disk::DiskError;
 use ringlab_disk::directory::Directory;
 
-use crate::advice::without_flags;
-
 type Source = Box<dyn std::error::Error + Send + Sync>;
 
 /// The source of an [`Error::Data`] whose directory is locked.
@@ -17,9 +15,7 @@ type Source = Box<dyn std::error::Error + Send + Sync>;
 #[error("{0}")]
 struct InUse(String);
 
-/// The source of an [`Error::Data`] whose remedy is a command or a flag, which a program lacks.
-#[derive(Debug, thiserror::Error)]
-#[error("{}", self.describe(Surface::Http))]
+/// Why a data directory cannot be opened with the given options.
 pub(crate) enum Unprepared {
     /// This directory is empty, and may not become a new store.
     NoPermit(PathBuf),
@@ -28,7 +24,7 @@ pub(crate) enum Unprepared {
 }
 
 impl Unprepared {
-    fn describe(&self, surface: Surface) -> String {
+    pub(crate) fn describe(&self, surface: Surface) -> String {
         let cause = match self {
             Self::NoPermit(_) => {
                 "the data directory is empty; if its volume is not mounted, mount it, or else allow \
@@ -102,35 +98,6 @@ impl Error {
     #[must_use]
     pub fn is_in_use(&self) -> bool {
         matches!(self, Self::Data { source, .. } if source.is::<InUse>())
-    }
-
-    /// Words the remedy for a program, instead of for the `ringlab` command.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn for_library(self) -> Self {
-        match &self {
-            Self::Config(problem) => Self::Config(without_flags(problem)),
-            Self::Join(problem) => Self::Join(without_flags(problem)),
-            Self::Backend { address, problem } => Self::Backend {
-                address: address.clone(),
-                problem: without_flags(problem),
-            },
-            Self::Data { path, source } => {
-                let problem = match source.downcast_ref::<Unprepared>() {
-                    Some(problem) => problem.describe(Surface::Rust),
-                    None => without_flags(&source.to_string()),
-                };
-                if problem == source.to_string() {
-                    // The source keeps its type.
-                    self
-                } else if self.is_in_use() {
-                    Self::in_use(path, &problem)
-                } else {
-                    Self::data(path, problem)
-                }
-            }
-            _ => self,
-        }
     }
 
     /// Reports that `subject` needs a Cargo feature that this build lacks.

@@ -61,7 +61,7 @@ mod watches;
 mod backend;
 mod config;
 mod error;
-mod advice;
+mod terms;
 mod api_error;
 #[doc(hidden)]
 mod socket;

@@ -18,11 +18,11 @@ pub(crate) mod restore;
 use std::io::{self, Write};
 use std::path::PathBuf;
 
+use ringlab_core::internal::api::Surface;
 use serde::Serialize;
 
-use self::merge::export_for_command;
 pub use self::restore::mark_restored;
-use crate::{Error, advice};
+use crate::Error;
 
 const NO_NODE: &str = "it holds no current node; name a data directory, or a node-ID directory";
 
@@ -95,12 +95,5 @@ pub fn export(
     out: impl Write,
     progress: impl FnMut(u64),
 ) -> Result<Summary, ExportError> {
-    let mut summary = export_for_command(options, out, progress).map_err(|error| match error {
-        ExportError::Directory(error) => ExportError::Directory(error.for_library()),
-        other => other,
-    })?;
-    for warning in &mut summary.warnings {
-        *warning = advice::without_flags(warning);
-    }
-    Ok(summary)
+    merge::export(options, out, progress, Surface::Rust)
 }

@@ -7,6 +7,7 @@
 //! |---|---|
 //! | `secret` | the cluster secret, and the TLS identities derived from it |
 //! | `tls` | handshakes with those identities; `without_tls` replaces both if the feature `peers` is off |
+//! | `mismatch` | the advice for a handshake with a wrong secret or port |
 //! | `connection` | frames over TLS, heartbeats and the bounded send queue |
 //! | `outbound` | dialling, and matching responses to requests |
 //! | `inbound` | accepting, and passing on what arrives |
@@ -19,6 +20,7 @@ mod restore;
 mod secret;
 #[cfg_attr(not(feature = "peers"), path = "peer/without_tls.rs")]
 mod tls;
+mod mismatch;
 mod connection;
 mod outbound;
 mod inbound;
@@ -40,6 +42,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 pub(crate) use self::founding::Founding;
 pub(crate) use self::link::{Link, unix_seconds};
+pub(crate) use self::mismatch::describe_call_error;
 pub(crate) use self::outbound::unexpected_response;
 #[cfg(feature = "peers")]
 pub(crate) use self::secret::Secret;

@@ -26,7 +26,7 @@ impl Store {
     ) -> Result<Self, Error> {
         #[cfg(feature = "valkey")]
         if let Some(options) = &config.backend {
-            let gateway = Gateway::connect(options, gate).await?;
+            let gateway = Gateway::connect(options, gate, config.option_surface).await?;
             return Ok(Self::Valkey(Arc::new(gateway)));
         }
         NodeHost::start(config, port, gate).await.map(Self::Ringlab)

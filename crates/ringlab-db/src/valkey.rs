@@ -52,6 +52,8 @@ use std::time::Duration;
 use redis::{FromRedisValue, RedisError, Value};
 use tokio::time::sleep;
 
+use ringlab_core::internal::api::Surface;
+
 use self::audit::{Audit, check_usable};
 use self::batches::Batches;
 use self::diversion::Diversion;
@@ -101,13 +103,18 @@ pub struct Gateway {
 }
 
 impl Gateway {
-    pub(crate) async fn connect(options: &Options, gate: &dyn RequestGate) -> Result<Self, Error> {
+    /// Connects to Valkey and checks its settings. An error uses the terms of `surface`.
+    pub(crate) async fn connect(
+        options: &Options,
+        gate: &dyn RequestGate,
+        surface: Surface,
+    ) -> Result<Self, Error> {
         let monitor = Monitor::connect(Endpoint::new(options)?, Probing::Reads).await?;
         let endpoint = monitor.endpoint();
         let audit = loop {
             check_usable(&monitor.topology()).map_err(|problem| endpoint.error(problem))?;
             let audit = Audit::run(&monitor).await;
-            if let Some(problem) = audit.findings.refusal() {
+            if let Some(problem) = audit.findings.refusal(surface) {
                 return Err(endpoint.error(problem));
             }
             let Some(address) = &audit.pending else {

@@ -7,6 +7,8 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use ringlab_core::internal::api::Surface;
+
 use crate::{DatabaseConfig, Error, Peering, Tls, valkey};
 
 /// Options for [`Server::start`](crate::Server::start).
@@ -79,6 +81,8 @@ pub struct Config {
     pub shutdown_delay: Duration,
     /// How long a shutdown waits for requests in flight, after `shutdown_delay` has passed.
     pub shutdown_timeout: Duration,
+    /// The interface that these options came from, whose terms the errors of a start use.
+    pub(crate) surface: Surface,
 }
 
 impl Default for Config {
@@ -112,6 +116,7 @@ impl Default for Config {
             idle_timeout: Duration::from_secs(75),
             shutdown_delay: Duration::ZERO,
             shutdown_timeout: database.shutdown_timeout,
+            surface: Surface::Rust,
         }
     }
 }
@@ -142,6 +147,19 @@ impl Config {
         database.watches_max = self.watches_max;
         database.shutdown_timeout = self.shutdown_timeout;
         database
+    }
+
+    /// Returns the options of the server's own store.
+    pub(crate) fn store(&self) -> DatabaseConfig {
+        self.database().for_server(self.surface)
+    }
+
+    /// Names an option in an error: by its `flag` for the command, or else by its `field`.
+    pub(crate) fn option_name(&self, flag: &str, field: &str) -> String {
+        match self.surface {
+            Surface::Rust => format!("`Config::{field}`"),
+            _ => flag.to_owned(),
+        }
     }
 
     /// Makes every path absolute, because the host program may change its working directory.

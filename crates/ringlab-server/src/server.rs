@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use ringlab_core::internal::api::Surface;
 use ringlab_db::internal::cluster::{PeerPort, RequestGate};
 use ringlab_db::internal::database::DirectoryUsers;
 use ringlab_db::internal::store::Store;
@@ -41,17 +42,20 @@ impl Server {
     /// if a directory is in use, has a newer format or belongs to another node or cluster.
     pub async fn start(mut config: Config) -> Result<Self, Error> {
         config.resolve_paths()?;
-        Self::start_for_command(config)
-            .await
-            .map_err(Error::for_library)
+        Self::open(config).await
     }
 
     /// Like [`start`](Self::start), for the `ringlab` command, whose errors advise flags. It keeps
     /// its working directory, so its messages can name paths as they were given.
     #[doc(hidden)]
-    pub async fn start_for_command(config: Config) -> Result<Self, Error> {
+    pub async fn start_for_command(mut config: Config) -> Result<Self, Error> {
+        config.surface = Surface::Http;
+        Self::open(config).await
+    }
+
+    async fn open(config: Config) -> Result<Self, Error> {
         validation::check(&config)?;
-        let database = config.database();
+        let database = config.store();
         DirectoryUsers::of(&database).await_closing().await;
         let gate = Gate::new(&config);
         let mut listener = Listener::bind(&config, gate.clone())?;
@@ -159,9 +163,7 @@ async fn supervise(
             if let Some(Store::Ringlab(cluster)) = store.take() {
                 cluster.start_over(gate).await?;
             }
-            workers
-                .host(Store::open(&config.database(), port, gate))
-                .await
+            workers.host(Store::open(&config.store(), port, gate)).await
         };
         match reopened.await {
             Ok(opened) => {

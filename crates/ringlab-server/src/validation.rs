@@ -15,12 +15,13 @@ pub(crate) fn check(config: &Config) -> Result<(), Error> {
     if let Some(problem) = access_problem(config) {
         return Err(Error::Config(problem));
     }
-    config.database().check(config.peering.as_ref())?;
+    config.store().check(config.peering.as_ref())?;
     let problem = if config
         .http_threads
         .is_some_and(|count| count.get() > HTTP_THREADS_MAX)
     {
-        format!("--http-threads must be from 1 to {HTTP_THREADS_MAX}")
+        let threads = config.option_name("--http-threads", "http_threads");
+        format!("{threads} must be from 1 to {HTTP_THREADS_MAX}")
     } else if config.connections_max == 0 {
         "the connection limit must be at least 1".to_owned()
     } else if config.buffer_bytes_max < BUFFER_BYTES_MIN {
@@ -49,48 +50,74 @@ fn access_problem(config: &Config) -> Option<String> {
     let is_token =
         |token: &String| !token.is_empty() && token.bytes().all(|byte| byte.is_ascii_graphic());
     let [data, admin, read] = tokens(config);
-    for (flag, current, old) in [
-        ("token", &config.token, &config.old_token),
-        ("admin-token", &config.admin_token, &config.old_admin_token),
-        ("read-token", &config.read_token, &config.old_read_token),
+    let token = config.option_name("--token", "token");
+    let admin_token = config.option_name("--admin-token", "admin_token");
+    let read_token = config.option_name("--read-token", "read_token");
+    let cors_origin = config.option_name("--cors-origin", "cors_origins");
+    for (name, current, old, old_name) in [
+        (
+            &token,
+            &config.token,
+            &config.old_token,
+            config.option_name("--old-token", "old_token"),
+        ),
+        (
+            &admin_token,
+            &config.admin_token,
+            &config.old_admin_token,
+            config.option_name("--old-admin-token", "old_admin_token"),
+        ),
+        (
+            &read_token,
+            &config.read_token,
+            &config.old_read_token,
+            config.option_name("--old-read-token", "old_read_token"),
+        ),
     ] {
         if old.is_some() && current.is_none() {
             return Some(format!(
-                "--old-{flag} needs --{flag}, which replaces it; set both"
+                "{old_name} needs {name}, which replaces it; set both"
             ));
         }
     }
     let problem = if !is_loopback(config) && config.token.is_none() {
-        return Some(format!(
+        format!(
             "{} is reachable from other machines; set a token, or listen on 127.0.0.1",
             config.listen
-        ));
+        )
     } else if !data.iter().chain(&admin).chain(&read).all(is_token) {
-        "a token must be one or more printable ASCII characters, without spaces"
+        "a token must be one or more printable ASCII characters, without spaces".to_owned()
     } else if config.read_token.is_some() && config.token.is_none() {
-        "--read-token needs --token, because without one every request may write"
+        format!("{read_token} needs {token}, because without one every request may write")
     } else if read
         .iter()
         .any(|token| data.contains(token) || admin.contains(token))
     {
-        "--read-token must differ from --token and --admin-token, old or new, or it could write"
+        format!(
+            "{read_token} must differ from {token} and {admin_token}, old or new, or it could write"
+        )
     } else if config.token.is_none() && config.cors_origins.iter().any(|origin| origin == "*") {
-        "--cors-origin '*' would let every web page read and write this store; set --token, \
-         or name the origins"
+        format!(
+            "{cors_origin} '*' would let every web page read and write this store; set {token}, or \
+             name the origins"
+        )
     } else if !is_loopback(config) && config.tls.is_none() && !config.plain_http {
-        return Some(format!(
+        format!(
             "{} is reachable from other machines, so tokens and values would cross the network \
-             unencrypted; set --tls-cert and --tls-key, or listen on 127.0.0.1, or set --plain-http \
-             if something else protects that network",
-            config.listen
-        ));
+             unencrypted; set {}, or listen on 127.0.0.1, or set {} if something else protects that \
+             network",
+            config.listen,
+            config.option_name("--tls-cert and --tls-key", "tls"),
+            config.option_name("--plain-http", "plain_http")
+        )
     } else {
-        return config
-            .cors_origins
-            .iter()
-            .find_map(|text| origin::problem(text));
+        let mut origins = config.cors_origins.iter();
+        format!(
+            "{cors_origin} {}",
+            origins.find_map(|text| origin::problem(text))?
+        )
     };
-    Some(problem.to_owned())
+    Some(problem)
 }
 
 fn is_loopback(config: &Config) -> bool {

@@ -49,7 +49,9 @@ pub use self::deployment::Deployment;
 pub(crate) use self::deployment::leaves_siblings;
 pub use self::error::{ApiError, ApiResult};
 pub use self::increment::{Counted, Increment};
-pub use self::listing::{Bounds, Content, Entry, Listing, ListingArguments, Order, Page, Scan};
+pub use self::listing::{
+    Bounds, Content, Entry, Exclusion, Listing, ListingArguments, Order, Page, Scan,
+};
 pub use self::object::Object;
 pub(crate) use self::operation::check_key;
 pub use self::operation::{Arguments, Operation, Quorum, TTL_SECONDS, Write};

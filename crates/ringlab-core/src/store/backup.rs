@@ -25,7 +25,7 @@ pub use self::record::Record;
 pub(crate) use self::record::decode_saved;
 pub use self::repeats::RepeatedKeys;
 pub use self::stored::Stored;
-use super::api::{ApiResult, Code, Entry, KEY_BYTES_MAX, Object, check_key};
+use super::api::{ApiResult, Code, Entry, Exclusion, KEY_BYTES_MAX, Object, check_key};
 
 const FORMAT: &str = "ringlab-export";
 const VERSION: u32 = 1;
@@ -62,21 +62,32 @@ pub fn trailer(keys: u64) -> Vec<u8> {
     line(&Trailer { end: true, keys })
 }
 
-/// Appends a key's line to `out`. Fails if an import would refuse that line.
-pub fn write_record(entry: &Entry, out: &mut Vec<u8>) -> ApiResult<()> {
+/// Appends a key's line to `out`. Fails if an import would refuse that line, and advises the
+/// `exclusion` of the key.
+pub fn write_record(entry: &Entry, exclusion: Exclusion, out: &mut Vec<u8>) -> ApiResult<()> {
     let record = Record::of(&entry.key, &entry.objects).with_checksum();
-    write_checked(entry, &record, out)
+    write_checked(entry, &record, exclusion, out)
 }
 
 /// Returns a line like that of [`write_record`], for a browser's saved store. That has no checksums, because pages of earlier
 /// releases share it.
 pub(crate) fn saved_record(entry: &Entry) -> ApiResult<Vec<u8>> {
     let mut line = Vec::new();
-    write_checked(entry, &Record::of(&entry.key, &entry.objects), &mut line)?;
+    write_checked(
+        entry,
+        &Record::of(&entry.key, &entry.objects),
+        Exclusion::ByPrefix,
+        &mut line,
+    )?;
     Ok(line)
 }
 
-fn write_checked(entry: &Entry, record: &Record<'_>, out: &mut Vec<u8>) -> ApiResult<()> {
+fn write_checked(
+    entry: &Entry,
+    record: &Record<'_>,
+    exclusion: Exclusion,
+    out: &mut Vec<u8>,
+) -> ApiResult<()> {
     let start = out.len();
     record.write_line(out);
     let problem = if check_key(&entry.key).is_err() {
@@ -89,7 +100,7 @@ fn write_checked(entry: &Entry, record: &Record<'_>, out: &mut Vec<u8>) -> ApiRe
         return Ok(());
     };
     Err(Code::Conflict.error(format!(
-        "cannot export the {}-byte key \"{:.200}\": {problem}, or choose a prefix that excludes it",
+        "cannot export the {}-byte key \"{:.200}\": {problem}, or {exclusion}",
         entry.key.len(),
         record.key
     )))

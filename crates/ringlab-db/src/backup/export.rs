@@ -1,6 +1,6 @@
 //! Turns the pages of a scan into the lines of a backup.
 
-use ringlab_core::internal::api::{Entry, Object, Scan};
+use ringlab_core::internal::api::{Entry, Exclusion, Object, Scan};
 use ringlab_core::internal::backup::{header, trailer, write_record};
 
 use super::with_retries;
@@ -21,6 +21,7 @@ pub struct ExportPage {
     entries: Vec<Entry>,
     /// Set in the last page.
     total_keys: Option<u64>,
+    exclusion: Exclusion,
 }
 
 impl Export {
@@ -63,6 +64,7 @@ impl Export {
             estimated_keys: is_first.then(|| backend.estimated_keys()),
             entries: page.entries,
             total_keys: self.is_finished().then_some(self.keys),
+            exclusion: self.scan.exclusion,
         };
         Ok((page, reservation))
     }
@@ -73,7 +75,7 @@ impl ExportPage {
     pub fn into_lines(self) -> ApiResult<Vec<u8>> {
         let mut lines = self.estimated_keys.map(header).unwrap_or_default();
         for entry in self.entries {
-            write_record(&entry, &mut lines)?;
+            write_record(&entry, self.exclusion, &mut lines)?;
         }
         lines.extend(self.total_keys.into_iter().flat_map(trailer));
         Ok(lines)

@@ -6,6 +6,7 @@ use std::mem;
 
 use ringlab_client::ImportResponse;
 use ringlab_core::internal::api::Quorum;
+use ringlab_core::internal::api::Surface;
 use ringlab_core::internal::backup::{
     Admission, Limits, Line, Reader, RepeatedKeys, Stored, at_line,
 };
@@ -15,6 +16,7 @@ use super::batch::{BatchWriter, Destination, Fate, Pending};
 use crate::api_error::{ApiError, ApiResult};
 use crate::backend::Backend;
 use crate::store::Store;
+use crate::terms::Terms;
 
 /// Many times the scheduler's slots, because some of them are idle while a batch finishes.
 const BATCH_KEYS_MAX: usize = 4096;
@@ -32,6 +34,7 @@ pub struct ImportOptions {
 /// An import in progress. It must not be continued after an error.
 pub struct Import {
     options: ImportOptions,
+    surface: Surface,
     limits: Limits,
     reader: Reader,
     repeated: RepeatedKeys,
@@ -50,13 +53,15 @@ pub struct Import {
 }
 
 impl Import {
-    pub fn new(store: &Store, options: ImportOptions) -> Self {
+    /// Starts an import whose errors use the terms of `surface`.
+    pub fn new(store: &Store, options: ImportOptions, surface: Surface) -> Self {
         // A gateway has no settings.
         let settings = store
             .local_cluster()
             .map(|cluster| cluster.monitor().current_settings());
         Self {
             options,
+            surface,
             limits: settings.as_ref().map_or(Limits::HIGHEST, Limits::of),
             reader: Reader::default(),
             repeated: RepeatedKeys::default(),
@@ -183,8 +188,7 @@ impl Import {
     /// may not skip any.
     fn skip(&mut self, key: String, mut error: ApiError) -> ApiResult<()> {
         if !self.options.skips_siblings {
-            error.message +=
-                ", or list and leave out such keys with --skip-siblings (?skip_siblings=true)";
+            error.message += &format!(", or {}", Terms::of(self.surface).skip_siblings);
             return Err(error);
         }
         self.skipped_bytes += size_of::<String>() + key.len();

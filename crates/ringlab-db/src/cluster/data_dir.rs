@@ -38,6 +38,7 @@ use super::stamp::{self, Stamp};
 use crate::clock;
 use crate::error::Unprepared;
 use crate::peer::{Founding, Network};
+use crate::terms::Terms;
 use crate::{Config, Error, Peering};
 
 const REMOVED: &str = "removed";
@@ -85,7 +86,9 @@ impl DataDir {
             }
             (None, Some(cluster)) => Manifest::new(cluster),
             (None, None) => {
-                permit::check(config).map_err(|problem| Error::data(path, problem))?;
+                permit::check(config).map_err(|problem| {
+                    Error::data(path, problem.describe(config.option_surface))
+                })?;
                 let nodes = peering.map_or(config.nodes, |_| Some(1));
                 founding::begin(path, ClusterId(random()), nodes, settings, None)?
             }
@@ -481,15 +484,17 @@ fn check_mode(
     peering: Option<&Peering>,
     manifest: &Manifest,
 ) -> Result<(), Error> {
-    match peering {
-        None if !manifest.peers.is_empty() => Err(Error::data(&config.data, Unprepared::NoPeering)),
-        Some(_) if manifest.stamps.len() > 1 => Err(Error::data(
-            &config.data,
+    let surface = config.option_surface;
+    let problem = match peering {
+        None if !manifest.peers.is_empty() => Unprepared::NoPeering.describe(surface),
+        Some(_) if manifest.stamps.len() > 1 => format!(
             "it holds several nodes, but a process with peers runs one; use an empty directory, \
-             or start without --peer-listen and remove the other nodes first",
-        )),
-        _ => Ok(()),
-    }
+             or start without {} and remove the other nodes first",
+            Terms::of(surface).peering
+        ),
+        _ => return Ok(()),
+    };
+    Err(Error::data(&config.data, problem))
 }
 
 /// Atomically and durably replaces a file with one that is private to its owner.

@@ -1,7 +1,7 @@
 //! Explains the requests that fail, from the nodes' reports.
 
 use ringlab_core::internal::api;
-use ringlab_core::internal::api::Operation;
+use ringlab_core::internal::api::{Operation, Surface};
 use ringlab_core::internal::protocol::RequestKind;
 use ringlab_core::internal::supervision::{NodeReport, Problem};
 use ringlab_core::ring::hash::Token;
@@ -12,6 +12,7 @@ use super::status::problem;
 use super::view::no_node;
 use super::warnings::slow_disk_warning;
 use crate::api_error::{ApiError, ApiResult, Code, Remedy};
+use crate::terms::Terms;
 
 pub(crate) struct Diagnosis<'a> {
     nodes: &'a Nodes,
@@ -40,13 +41,14 @@ impl<'a> Diagnosis<'a> {
         let view = self.nodes.view();
         let is_ready = |id| {
             view.reports.get(&id).is_some_and(NodeReport::is_serving)
-                && problem(&view, id).is_none()
+                && problem(&view, id, Surface::Rust).is_none()
         };
         api::suggest_quorum(error, operation, view.layout.placement(), is_ready)
     }
 
-    /// Adds what the nodes' reports say about the `error` with which a request has ended.
-    pub(super) fn explain(&self, error: ApiError, client: &Client) -> ApiError {
+    /// Adds what the nodes' reports say about the `error` with which a request has ended, in the terms
+    /// of `surface`.
+    pub(super) fn explain(&self, error: ApiError, client: &Client, surface: Surface) -> ApiError {
         let (request, token) = (client.request(), client.key().token());
         let is_conditional = request.condition().is_some();
         match client.outcome() {
@@ -63,10 +65,10 @@ impl<'a> Diagnosis<'a> {
             }
             // The reads of a write fail for lack of space if they cannot store their result.
             Some(Outcome::QuorumUnreachable { .. }) if client.is_write() => {
-                self.name_problems(error, token, request.command().kind())
+                self.name_problems(error, token, request.command().kind(), surface)
             }
             Some(Outcome::QuorumUnreachable { .. }) => {
-                self.name_problems(error, token, client.last_round())
+                self.name_problems(error, token, client.last_round(), surface)
             }
             Some(Outcome::Refused(Refusal::TooFewReplicasUp)) => self.name_slow_disks(error, token),
 
@@ -90,7 +92,13 @@ impl<'a> Diagnosis<'a> {
     }
 
     /// Adds what is known to be wrong with the replicas of `token`.
-    fn name_problems(&self, mut error: ApiError, token: Token, kind: RequestKind) -> ApiError {
+    fn name_problems(
+        &self,
+        mut error: ApiError,
+        token: Token,
+        kind: RequestKind,
+        surface: Surface,
+    ) -> ApiError {
         let view = self.nodes.view();
         let summary = ..error.message.len();
         for &id in view.layout.placement().replicas(token).iter() {
@@ -101,11 +109,12 @@ impl<'a> Diagnosis<'a> {
             if view.problem(id) == Some(Problem::Unrecoverable) {
                 error.message += &format!(
                     "; node {}: damaged data has no intact replica, so first stop the nodes and \
-                     save what is left with `ringlab export --data DIR --salvage`",
-                    id.0
+                     save what is left with {}",
+                    id.0,
+                    Terms::of(surface).salvaging_export
                 );
                 error = error.advise(Remedy::AcceptLoss(id));
-            } else if let Some(problem) = problem(&view, id) {
+            } else if let Some(problem) = problem(&view, id, surface) {
                 error.message += &format!("; node {}: {problem}", id.0);
             }
             let lacks_space = match kind {

@@ -31,7 +31,7 @@ use tokio::time::sleep;
 
 use super::{DataDir, RequestGate, permit};
 use crate::api_error::{ApiResult, Code};
-use crate::peer::{Calls, IncomingCall, Network, unexpected_response};
+use crate::peer::{Calls, IncomingCall, Network, describe_call_error, unexpected_response};
 use crate::{Config, Error, Peering};
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
@@ -360,7 +360,8 @@ impl Enrolment<'_> {
                         && error.kind() == ErrorKind::InvalidData
                         && members.is_empty() =>
                 {
-                    return Err(fatal(&error.to_string()));
+                    let surface = self.config.option_surface;
+                    return Err(fatal(&describe_call_error(&error, surface)));
                 }
                 Ok(Err(error)) => error.to_string(),
                 Err(error) => error.to_string(),

@@ -9,6 +9,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use ringlab_core::internal::api::Surface;
 use ringlab_core::store::model::version::ClusterId;
 use ringlab_disk::directory::Directory;
 
@@ -54,7 +55,7 @@ pub(super) fn check_shared(
         return Ok(());
     }
     let cause = match has_record(options, cluster, address) {
-        Ok(false) => return check(config).map_err(|problem| problem.to_string()),
+        Ok(false) => return check(config).map_err(|problem| problem.describe(Surface::Http)),
         Ok(true) => "this process has been a member of the cluster".to_owned(),
         Err(error) => format!(
             "cannot use {} ({error}), so this process may have been a member of the cluster",

@@ -7,7 +7,7 @@ use std::slice;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab_core::internal::api::{self, REQUESTS_MAX};
+use ringlab_core::internal::api::{self, REQUESTS_MAX, Surface};
 use ringlab_core::internal::node::REQUESTS_IN_FLIGHT_MAX;
 use ringlab_core::internal::protocol::RequestKind;
 use ringlab_core::ring::NodeId;
@@ -47,10 +47,17 @@ pub(crate) struct Requests {
     operations: Limit,
     /// The requests that an overloaded node has refused. They are counted here, to outlast its restart.
     node_refusals: Refusals,
+    /// The interface whose terms the errors use.
+    surface: Surface,
 }
 
 impl Requests {
-    pub(super) fn new(nodes: Arc<Nodes>, write_order: WriteOrder, epoch: SavedEpoch) -> Self {
+    pub(super) fn new(
+        nodes: Arc<Nodes>,
+        write_order: WriteOrder,
+        epoch: SavedEpoch,
+        surface: Surface,
+    ) -> Self {
         Self {
             nodes,
             write_order,
@@ -58,6 +65,7 @@ impl Requests {
             direct: DirectPath::new(),
             operations: Limit::new("operations", REQUESTS_MAX, BUSY),
             node_refusals: Refusals::default(),
+            surface,
         }
     }
 
@@ -146,7 +154,7 @@ impl Requests {
             ) {
                 self.node_refusals.count();
             }
-            Diagnosis::new(&self.nodes).explain(error, client)
+            Diagnosis::new(&self.nodes).explain(error, client, self.surface)
         }))
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
+use ringlab_core::internal::api::Surface;
 use ringlab_core::internal::supervision::{JoinProgress, NodeReport, Problem, REJOIN_DELAY};
 use ringlab_core::ring::NodeId;
 use tokio::time::sleep;
@@ -12,6 +13,7 @@ use tokio::time::sleep;
 use super::enrolment::Enrolment;
 use super::{DataDir, NodeHost, Peers, RequestGate, StoppedNode, calls, permit, settings};
 use crate::peer::{Network, Secret};
+use crate::terms::Terms;
 use crate::{Config, Error, Peering, socket};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -21,9 +23,6 @@ const HOLD_TIME_MAX: Duration = Duration::from_secs(5);
 const WARM_UP_MAX: Duration = Duration::from_secs(10);
 const VERIFICATION_POLL_INTERVAL: Duration = Duration::from_millis(5);
 const SEED_INTERVAL: Duration = Duration::from_secs(2);
-const RESTORE_SECRET: &str = "the data needs the secret that it was created with, so copy that from \
-                              another node or a backup; if it is lost, move the data to a new cluster \
-                              with `ringlab export --data`";
 const REPLACED: &str = "the data directory now holds another store, perhaps on a volume that was \
                         mounted late; opening that one, which lacks any writes made here so far";
 
@@ -252,7 +251,7 @@ async fn await_secret(config: &Config, options: &Peering, gate: &dyn RequestGate
     };
     while !options.join.is_empty() && is_missing() {
         let remedy = if StoppedNode::find(&config.data).is_ok_and(|nodes| !nodes.is_empty()) {
-            RESTORE_SECRET
+            &restore_secret(Surface::Http)
         } else {
             "copy it from another node or, for a new cluster, run `ringlab init` once and give every \
              node that file"
@@ -267,13 +266,8 @@ async fn await_secret(config: &Config, options: &Peering, gate: &dyn RequestGate
 
 /// Opens the data directory and the cluster secret, and creates both for a new cluster.
 fn open_files(config: &Config, options: &Peering) -> Result<(DataDir, Secret), Error> {
-    let path = &options.secret;
-    let missing = || {
-        Error::data(
-            path,
-            format!("the cluster secret is missing; {RESTORE_SECRET}"),
-        )
-    };
+    let (path, restore) = (&options.secret, restore_secret(config.option_surface));
+    let missing = || Error::data(path, format!("the cluster secret is missing; {restore}"));
     let Some(secret) = Secret::read(path)? else {
         if !options.join.is_empty() {
             return Err(missing());
@@ -294,16 +288,22 @@ fn open_files(config: &Config, options: &Peering) -> Result<(DataDir, Secret), E
     let problem = if data_dir.cluster() != secret.cluster {
         format!(
             "it holds cluster {:016x}, but {} is the secret of cluster {:016x}; check both paths; \
-             {RESTORE_SECRET}",
+             {restore}",
             data_dir.cluster().0,
             path.display(),
             secret.cluster.0
         )
     } else if data_dir.nodes().is_empty() && options.join.is_empty() {
+        let Terms {
+            set,
+            join,
+            expect_count,
+            ..
+        } = Terms::of(config.option_surface);
         // A founder that lost its disk must not come back as a second, empty cluster.
         format!(
-            "it holds no node, but the secret {} exists; add --join with a member's address, or \
-             with every address and --expect COUNT to form a new cluster, or move the secret away \
+            "it holds no node, but the secret {} exists; {set} {join} with a member's address, or \
+             with every address and {expect_count} to form a new cluster, or move the secret away \
              to create one alone",
             path.display()
         )
@@ -311,6 +311,15 @@ fn open_files(config: &Config, options: &Peering) -> Result<(DataDir, Secret), E
         return Ok((data_dir, secret));
     };
     Err(Error::data(&config.data, problem))
+}
+
+/// Returns the remedy for a data directory whose secret is missing or wrong.
+fn restore_secret(surface: Surface) -> String {
+    format!(
+        "the data needs the secret that it was created with, so copy that from another node or a \
+         backup; if it is lost, move the data to a new cluster with {}",
+        Terms::of(surface).offline_export
+    )
 }
 
 /// Finds the cluster again if the stored addresses are out of date.

@@ -7,6 +7,7 @@ use ringlab_client::{
     ChangeStatus, NodeCondition, NodeRelease, NodeStatus, RepairStatus, RingOverview, SettingList,
     Status,
 };
+use ringlab_core::internal::api::Surface;
 use ringlab_core::internal::protocol::NodeState;
 use ringlab_core::internal::supervision::{Counters, NodeReport, Problem};
 use ringlab_core::ring::{NodeId, NodeSpec};
@@ -17,6 +18,7 @@ use super::settings::entry;
 use super::view::{owners, share};
 use super::warnings::warnings;
 use super::{Nodes, Peers, View, plan};
+use crate::terms::Terms;
 
 /// Describes the cluster from the nodes' latest reports.
 pub struct Monitor<'a> {
@@ -138,7 +140,7 @@ impl<'a> Monitor<'a> {
             hints: report.hints as u64,
             directory: self.nodes.directory(spec.id),
             address: self.nodes.peers().and_then(|peers| peers.address(spec.id)),
-            problem: problem(view, spec.id),
+            problem: problem(view, spec.id, Surface::Http),
         }
     }
 }
@@ -154,7 +156,7 @@ fn condition(report: &NodeReport) -> NodeCondition {
 }
 
 /// Describes what is wrong with a node that has been heard of.
-pub(super) fn problem(view: &View, id: NodeId) -> Option<String> {
+pub(super) fn problem(view: &View, id: NodeId, surface: Surface) -> Option<String> {
     let report = view.reports.get(&id)?;
     if let Some(outage) = report.outage() {
         let remedy = match outage.contains("is corrupt") {
@@ -166,16 +168,17 @@ pub(super) fn problem(view: &View, id: NodeId) -> Option<String> {
         return Some(format!("{outage}{remedy}"));
     }
     let problem = view.problem(id)?;
+    let description = problem.describe_on(surface, id);
     Some(match &report.read_failure {
         Some((cause, _)) if problem == Problem::Unreadable => {
-            format!("{cause}; {}", problem.describe(id))
+            format!("{cause}; {description}")
         }
         _ if problem == Problem::Unrecoverable => format!(
-            "{}; before that, stop the nodes and run `ringlab export --data DIR --salvage`, which \
-             may save every key for an import afterwards, but also keys that have been deleted",
-            problem.describe(id)
+            "{description}; before that, stop the nodes and run {}, which may save every key for an \
+             import afterwards, but also keys that have been deleted",
+            Terms::of(surface).salvaging_export
         ),
-        _ => problem.describe(id),
+        _ => description,
     })
 }
 

@@ -1,5 +1,6 @@
 //! Chooses the nodes that carry out a repair or a compaction for an operator.
 
+use ringlab_core::internal::api::Surface;
 use ringlab_core::internal::supervision::NodeReport;
 use ringlab_core::ring::{NodeId, RingError};
 
@@ -23,7 +24,7 @@ pub(super) fn for_repair(view: &View, node: Option<NodeId>) -> ApiResult<Vec<Nod
     else {
         return Ok(able);
     };
-    let reason = problem(view, id);
+    let reason = problem(view, id, Surface::Http);
     let reason = reason.as_deref().unwrap_or("it is down or has yet to join");
     Err(Code::Unavailable.error(format!("node {} cannot repair: {reason}", id.0)))
 }
@@ -41,7 +42,7 @@ pub(super) fn for_compaction(view: &View, node: Option<NodeId>) -> ApiResult<Vec
     let can_compact = |report: &NodeReport| report.is_serving() && !report.is_disk_full;
     nodes.retain(|id| view.reports.get(id).is_some_and(can_compact));
     if nodes.is_empty() {
-        let reason = problem(view, first);
+        let reason = problem(view, first, Surface::Http);
         return Err(Code::Unavailable.error(format!(
             "node {} cannot compact: {}",
             first.0,

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use super::NODES_MAX;
+use crate::terms::Terms;
 
 /// In a cluster of this size, every default quorum includes a node that would notice a restored one.
 const SELF_CHECKING_SIZE: u32 = 3;
@@ -64,7 +65,10 @@ impl Peering {
             .unwrap_or((others.len() as u32 + 1).min(SELF_CHECKING_SIZE))
     }
 
-    pub(super) fn problem(&self) -> Option<String> {
+    pub(super) fn problem(&self, terms: &Terms) -> Option<String> {
+        let Terms {
+            set, join, expect, ..
+        } = terms;
         let mut addresses = self.join.iter().chain(&self.advertise);
         if let Some(address) = addresses.find(|address| !can_be_dialled(address)) {
             Some(format!(
@@ -74,29 +78,30 @@ impl Peering {
             .expect
             .is_some_and(|size| !(1..=NODES_MAX).contains(&size))
         {
-            Some(format!("--expect must be from 1 to {NODES_MAX}"))
+            Some(format!("{expect} must be from 1 to {NODES_MAX}"))
         } else if let Some((size, listed)) = self.expect.zip(self.founders())
             && listed.len() != size as usize
         {
             Some(format!(
-                "--expect is {size}, but --join has {} different addresses; list every node once, \
+                "{expect} is {size}, but {join} has {} different addresses; list every node once, \
                  this one included",
                 listed.len()
             ))
         } else if self.standby && self.expect.is_some() {
-            let problem = "a standby does not form a cluster; omit --standby, or replace --expect \
-                           (RINGLAB_EXPECT) with --advertise HOST:PORT";
-            Some(problem.to_owned())
+            Some(format!(
+                "a standby does not form a cluster; {} {}, or replace {} with {}",
+                terms.unset, terms.standby, terms.expect_or_variable, terms.advertise_address
+            ))
         } else if self.listen.ip().is_unspecified()
             && self.advertise.is_none()
             && self.expect.is_none()
         {
             Some(format!(
-                "peers cannot dial {}; add --advertise HOST:PORT",
-                self.listen
+                "peers cannot dial {}; {set} {}",
+                self.listen, terms.advertise_address
             ))
         } else if self.standby && self.join.is_empty() {
-            Some("a standby needs a member's address; add --join".to_owned())
+            Some(format!("a standby needs a member's address; {set} {join}"))
         } else {
             None
         }

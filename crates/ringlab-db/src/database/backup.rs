@@ -6,12 +6,11 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::sync::Arc;
 
 use futures_util::future::join;
-use ringlab_core::internal::api::{Quorum, Scan};
+use ringlab_core::internal::api::{Exclusion, Quorum, Scan, Surface};
 use ringlab_core::internal::backup::Stored;
 
 use super::lifecycle::Open;
-use super::{BackupError, Database, for_library};
-use crate::api_error::ApiError;
+use super::{BackupError, Database};
 use crate::backup::{Destination, Export, ExportPage, Import, ImportOptions};
 
 /// How much of a backup is read at a time. The store's thread parses it without a pause.
@@ -61,11 +60,12 @@ impl Database {
     /// then incomplete, and an import reports that.
     pub async fn export(&self, mut out: impl Write) -> Result<u64, BackupError> {
         let mut write = |page: ExportPage| {
-            let lines = page.into_lines().map_err(without_prefix_advice);
-            out.write_all(&lines.map_err(BackupError::export)?)
-                .map_err(BackupError::export)
+            let lines = page.into_lines().map_err(BackupError::export)?;
+            out.write_all(&lines).map_err(BackupError::export)
         };
-        let export = Export::new(Scan::new(Vec::new(), Quorum::default()));
+        let mut scan = Scan::new(Vec::new(), Quorum::default());
+        scan.exclusion = Exclusion::ByRemoval;
+        let export = Export::new(scan);
         let (mut export, mut page) = self.read_page(export).await?;
         while !export.is_finished() {
             // The store reads the next page while this task writes the current one.
@@ -84,7 +84,7 @@ impl Database {
             Ok((export, page))
         };
         let page = self.state.call(false, read).await;
-        page.map_err(|error| BackupError::export(without_prefix_advice(error)))
+        page.map_err(BackupError::export)
     }
 
     /// Replaces the keys that are in a backup, leaves the others alone, and returns the number of
@@ -99,8 +99,13 @@ impl Database {
     /// Fails if the backup is damaged or cut off, if a record cannot be [put](Self::put), or if
     /// `backup` fails. The error says which records were stored.
     pub async fn import(&self, mut backup: impl Read) -> Result<u64, BackupError> {
-        let start =
-            |open: Arc<Open>| async move { Ok(Import::new(&open.store, ImportOptions::default())) };
+        let start = |open: Arc<Open>| async move {
+            Ok(Import::new(
+                &open.store,
+                ImportOptions::default(),
+                Surface::Rust,
+            ))
+        };
         let started = self.state.call(false, start).await;
         let mut import = started.map_err(|error| BackupError::import(error, Stored::default()))?;
         let mut buffer = vec![0; CHUNK_BYTES];
@@ -132,9 +137,7 @@ impl Database {
         };
         match self.state.call(true, step).await {
             Ok((import, Ok(()))) => Ok(import),
-            Ok((import, Err(error))) => {
-                Err(BackupError::import(for_library(error), import.stored()))
-            }
+            Ok((import, Err(error))) => Err(BackupError::import(error, import.stored())),
             // The database has closed, before the step or during it.
             Err(error) => {
                 stored.may_have_more = error.may_be_stored;
@@ -142,14 +145,6 @@ impl Database {
             }
         }
     }
-}
-
-/// The server's export can leave out a key that no backup can hold, but this one takes no prefix.
-fn without_prefix_advice(mut error: ApiError) -> ApiError {
-    error.message = error
-        .message
-        .replace("choose a prefix that excludes it", "move or delete it");
-    error
 }
 
 fn read(from: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {

@@ -6,8 +6,8 @@ use futures_util::future::{join, join_all};
 use ringlab_core::internal::api::{Operation, Reply};
 use ringlab_core::kv::{self, Outcome};
 
+use super::Database;
 use super::lifecycle::Open;
-use super::{Database, for_library};
 use crate::api_error::ApiResult;
 use crate::backend::{Backend, Shard, run_by_shard};
 
@@ -17,10 +17,7 @@ impl Database {
         let operations = Vec::from_iter(batch.into_iter().map(kv::Operation::into_plain));
         let run = |open: Arc<Open>| async move { Ok(run_all(&open, &operations).await) };
         match self.state.call(are_writes.contains(&true), run).await {
-            Ok(results) => {
-                let word = |result: ApiResult<_>| Ok(result.map_err(for_library)?);
-                results.into_iter().map(word).collect()
-            }
+            Ok(results) => results.into_iter().map(|result| Ok(result?)).collect(),
             Err(error) => {
                 let (may_be_stored, error) = (error.may_be_stored, kv::Error::from(error));
                 let fail = |is_write| error.clone().with_may_be_stored(is_write && may_be_stored);

@@ -15,9 +15,9 @@ use tokio::sync::{oneshot, watch};
 use tokio::task::AbortHandle;
 use tokio::time::{sleep, timeout};
 
+use super::closed;
 use super::directories::{self, Users};
 use super::pacing::Pacing;
-use super::{closed, for_library};
 use crate::api_error::ApiResult;
 use crate::backend::{BULK_SLOTS, Backend, Scheduler, Shared};
 use crate::cluster::NoGate;
@@ -123,7 +123,7 @@ impl State {
         };
         let _cancel = AbortOnDrop(task.abort_handle());
         match task.await {
-            Ok(result) => result.map_err(for_library),
+            Ok(result) => result,
             Err(error) if error.is_panic() => resume_unwind(error.into_panic()),
             // The call has outlasted the shutdown's timeout.
             Err(_) => Err(closed().uncertain_if(is_write)),

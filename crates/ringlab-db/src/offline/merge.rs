@@ -4,12 +4,14 @@ use std::collections::BTreeSet;
 use std::io::{BufWriter, Write};
 use std::path::Path;
 
+use ringlab_core::internal::api::{Exclusion, Surface};
 use ringlab_core::internal::backup::{header, trailer, write_record};
 use ringlab_core::internal::offline::{Conflict, Coverage, OfflineScan, Source};
 
 use super::files::ReadOnlyFiles;
 use super::{ExportError, NO_NODE, Options, Summary};
 use crate::cluster::{StoppedNode, bounds, part};
+use crate::terms::Terms;
 use crate::{Error, clock};
 
 /// How many of the keys that a backup cannot hold are named.
@@ -23,11 +25,21 @@ const SKIPPED_KEYS_NAMED_MAX: u64 = 10;
 pub fn export_for_command(
     options: &Options,
     out: impl Write,
-    mut progress: impl FnMut(u64),
+    progress: impl FnMut(u64),
 ) -> Result<Summary, ExportError> {
+    export(options, out, progress, Surface::Http)
+}
+
+pub(super) fn export(
+    options: &Options,
+    out: impl Write,
+    mut progress: impl FnMut(u64),
+    surface: Surface,
+) -> Result<Summary, ExportError> {
+    let terms = Terms::of(surface);
     let mut warnings = Vec::new();
-    let nodes = find_nodes(options, &mut warnings).map_err(ExportError::Directory)?;
-    let sources: Result<Vec<_>, _> = nodes.iter().map(open).collect();
+    let nodes = find_nodes(options, &terms, &mut warnings).map_err(ExportError::Directory)?;
+    let sources: Result<Vec<_>, _> = nodes.iter().map(|node| open(node, &terms)).collect();
     let sources = sources.map_err(ExportError::Directory)?;
     // Stopped nodes have no clock. Salvage trusts none, and leaves expiry to the importing store.
     let now = if options.salvage {
@@ -45,7 +57,7 @@ pub fn export_for_command(
             continue;
         }
         let mut line = Vec::new();
-        match entry.and_then(|entry| write_record(&entry, &mut line)) {
+        match entry.and_then(|entry| write_record(&entry, Exclusion::ByPrefix, &mut line)) {
             Ok(()) => {
                 out.write_all(&line)?;
                 keys += 1;
@@ -67,7 +79,7 @@ pub fn export_for_command(
         warnings.push(format!("left out {skipped} such keys in all"));
     }
     let coverage = scan.coverage();
-    warnings.extend(describe(&coverage, &nodes, options.salvage));
+    warnings.extend(describe(&coverage, &nodes, options.salvage, &terms));
     Ok(Summary {
         keys,
         is_complete: skipped == 0 && coverage.too_few.union(&coverage.possibly_lost).is_empty(),
@@ -79,7 +91,12 @@ pub fn export_for_command(
     })
 }
 
-fn find_nodes(options: &Options, warnings: &mut Vec<String>) -> Result<Vec<StoppedNode>, Error> {
+fn find_nodes(
+    options: &Options,
+    terms: &Terms,
+    warnings: &mut Vec<String>,
+) -> Result<Vec<StoppedNode>, Error> {
+    let salvage = terms.salvage;
     let (mut nodes, mut seen) = (Vec::<StoppedNode>::new(), BTreeSet::new());
     for directory in &options.directories {
         let mut found = StoppedNode::find(directory)?;
@@ -90,11 +107,11 @@ fn find_nodes(options: &Options, warnings: &mut Vec<String>) -> Result<Vec<Stopp
         for node in found {
             if node.is_removed && !options.salvage {
                 let path = node.path.display();
-                warnings.push(format!("{path} is a former node; --salvage reads it too"));
+                warnings.push(format!("{path} is a former node; {salvage} reads it too"));
             } else if node.is_leftover && !options.salvage {
                 let path = node.path.display();
                 warnings.push(format!(
-                    "{path} is newer than the cluster.json beside it; --salvage reads it too"
+                    "{path} is newer than the cluster.json beside it; {salvage} reads it too"
                 ));
             } else if let Some(other) = nodes.iter().find(|other| other.conflicts_with(&node)) {
                 return Err(mismatch(&node, other));
@@ -114,12 +131,10 @@ fn find_nodes(options: &Options, warnings: &mut Vec<String>) -> Result<Vec<Stopp
     Ok(nodes)
 }
 
-fn open(node: &StoppedNode) -> Result<Source<ReadOnlyFiles>, Error> {
+fn open(node: &StoppedNode, terms: &Terms) -> Result<Source<ReadOnlyFiles>, Error> {
+    let remedy = format!("stop it, use a snapshot, or {}", terms.export_online);
     Ok(Source {
-        disk: ReadOnlyFiles::open(
-            &node.path,
-            "stop it, use a snapshot, or export without --data",
-        )?,
+        disk: ReadOnlyFiles::open(&node.path, &remedy)?,
         node: node.id,
         is_stale: node.is_stale,
     })
@@ -141,7 +156,12 @@ fn mismatch(node: &StoppedNode, other: &StoppedNode) -> Error {
 }
 
 /// Lists the causes first, and ends with what they mean for the backup.
-fn describe(coverage: &Coverage, nodes: &[StoppedNode], salvage: bool) -> Vec<String> {
+fn describe(
+    coverage: &Coverage,
+    nodes: &[StoppedNode],
+    salvage: bool,
+    terms: &Terms,
+) -> Vec<String> {
     let in_node =
         |(index, problem): &(usize, String)| format!("{}: {problem}", nodes[*index].path.display());
     let mut warnings: Vec<_> = coverage.problems.iter().map(in_node).collect();
@@ -156,7 +176,8 @@ fn describe(coverage: &Coverage, nodes: &[StoppedNode], salvage: bool) -> Vec<St
              values may have come back"
         )),
         files => warnings.push(format!(
-            "skipped files that were set aside or not in use ({files}); --salvage reads them too"
+            "skipped files that were set aside or not in use ({files}); {} reads them too",
+            terms.salvage
         )),
     }
     let effects = [

@@ -2,12 +2,14 @@
 
 use std::path::{Path, PathBuf};
 
+use ringlab_core::internal::api::Surface;
 use ringlab_core::internal::offline::later_files;
 
 use super::NO_NODE;
 use super::files::ReadOnlyFiles;
 use crate::Error;
 use crate::cluster::{self, StoppedNode};
+use crate::terms::Terms;
 
 /// How many of the files that are not the snapshot's are named.
 const NAMED_MAX: usize = 20;
@@ -21,7 +23,7 @@ const NAMED_MAX: usize = 20;
 /// Fails, and changes nothing, if the directory holds no node, a running one, or files or nodes from
 /// after the snapshot. Also fails if it cannot be written.
 pub fn mark_restored(directory: &Path) -> Result<Vec<PathBuf>, Error> {
-    mark_restored_for_command(directory).map_err(Error::for_library)
+    mark(directory, Surface::Rust)
 }
 
 /// Like [`mark_restored`], with errors that advise the flags of the `ringlab` command.
@@ -30,6 +32,10 @@ pub fn mark_restored(directory: &Path) -> Result<Vec<PathBuf>, Error> {
 ///
 /// Fails as that function does.
 pub fn mark_restored_for_command(directory: &Path) -> Result<Vec<PathBuf>, Error> {
+    mark(directory, Surface::Http)
+}
+
+fn mark(directory: &Path, surface: Surface) -> Result<Vec<PathBuf>, Error> {
     let mut nodes = StoppedNode::find(directory)?;
     nodes.retain(|node| !node.is_removed && node.path.is_dir());
     if nodes.is_empty() {
@@ -37,7 +43,7 @@ pub fn mark_restored_for_command(directory: &Path) -> Result<Vec<PathBuf>, Error
     }
     let lock = |node: &StoppedNode| ReadOnlyFiles::open(&node.path, "stop it first");
     let disks = nodes.iter().map(lock).collect::<Result<Vec<_>, _>>()?;
-    check_files(directory, &nodes, &disks)?;
+    check_files(directory, &nodes, &disks, surface)?;
     check_ages(directory, &nodes)?;
     for node in &nodes {
         cluster::mark_restored(&node.path)?;
@@ -49,6 +55,7 @@ fn check_files(
     directory: &Path,
     nodes: &[StoppedNode],
     disks: &[ReadOnlyFiles],
+    surface: Surface,
 ) -> Result<(), Error> {
     let mut later = Vec::new();
     for (node, disk) in nodes.iter().zip(disks) {
@@ -64,9 +71,10 @@ fn check_files(
     let problem = format!(
         "it holds files that are not the snapshot's ({}), so nothing was marked; move it away, and \
          restore into an empty directory; if it was empty, the copy is incomplete or not from one \
-         instant, so use another, or import what `ringlab export --data DIR --salvage` saves into a \
+         instant, so use another, or import what {} saves into a \
          new store, which may bring back deleted keys",
-        list(directory, &later)
+        list(directory, &later),
+        Terms::of(surface).salvaging_export
     );
     Err(Error::data(directory, problem))
 }

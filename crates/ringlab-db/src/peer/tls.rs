@@ -11,6 +11,7 @@ use tokio_rustls::rustls::{self, AlertDescription, ServerConfig};
 use tokio_rustls::{LazyConfigAcceptor, TlsConnector, TlsStream};
 
 use super::connection::invalid;
+use super::mismatch::Mismatch;
 
 /// Every certificate is valid for the names in this domain, whatever its host's address.
 pub(super) const DOMAIN: &str = "ringlab.invalid";
@@ -93,14 +94,10 @@ fn has_other_secret(error: &io::Error) -> bool {
 }
 
 fn explain(error: io::Error) -> io::Error {
-    match error.get_ref().and_then(|cause| cause.downcast_ref()) {
-        Some(rustls::Error::InvalidCertificate(_)) => invalid(
-            "it does not have this cluster's secret; check the address, and that --cluster-secret \
-             is the same file on both sides",
-        ),
-        Some(rustls::Error::InvalidMessage(_)) => {
-            invalid("it is not a peer port; use the address from --peer-listen, not --listen")
-        }
-        _ => error,
-    }
+    let mismatch = match error.get_ref().and_then(|cause| cause.downcast_ref()) {
+        Some(rustls::Error::InvalidCertificate(_)) => Mismatch::OtherSecret,
+        Some(rustls::Error::InvalidMessage(_)) => Mismatch::NoPeerPort,
+        _ => return error,
+    };
+    io::Error::new(io::ErrorKind::InvalidData, mismatch)
 }

@@ -3,8 +3,11 @@
 
 use std::fmt::Write;
 
+use ringlab_core::internal::api::Surface;
+
 use super::Options;
 use super::endpoint::Address;
+use crate::terms::Terms;
 
 /// What is known of one node's settings.
 #[derive(Clone, Debug, Default)]
@@ -81,8 +84,14 @@ impl Findings {
     }
 
     /// Returns why a gateway must not start, with every remedy.
-    pub(super) fn refusal(&self) -> Option<String> {
-        let mut parts = Vec::from_iter(self.without_wait.iter().map(describe_missing_wait));
+    pub(super) fn refusal(&self, surface: Surface) -> Option<String> {
+        let Terms {
+            lower_backend_w,
+            trust_settings,
+            accept_volatile,
+            ..
+        } = Terms::of(surface);
+        let mut parts = Vec::from_iter(self.describe_missing_waits(surface));
         if !self.missing.is_empty() {
             let mut part =
                 "its settings can lose acknowledged writes. Run these commands, and put \
@@ -96,16 +105,25 @@ impl Findings {
             parts.push(part);
         }
         if self.would_stop_with_replica {
-            parts.push(ONE_REPLICA.to_owned());
+            parts.push(format!(
+                "With min-replicas-to-write, a primary that has one replica stops whenever that replica \
+                 does. If nothing fails over automatically, you can {lower_backend_w} instead, and writes \
+                 then wait for no replica."
+            ));
         }
         if !self.unchecked.is_empty() {
             let reasons = self.unchecked.join(", and ");
             parts.push(format!(
-                "the gateway cannot check all settings: {reasons}. {VOUCH}"
+                "the gateway cannot check all settings: {reasons}. Make sure that every node has \
+                 `appendonly yes`, `appendfsync always` and no eviction, and outside a cluster a \
+                 `min-replicas-to-write` of half the nodes, rounded down. Then {trust_settings} to vouch \
+                 for that."
             ));
         }
         if !self.missing.is_empty() || !self.unchecked.is_empty() {
-            parts.push(VOLATILE.to_owned());
+            parts.push(format!(
+                "For a cache or a managed service, {accept_volatile} to accept such losses instead."
+            ));
         }
         (!parts.is_empty()).then(|| parts.join("\n\n"))
     }
@@ -122,25 +140,19 @@ impl Findings {
                  it with --backend-trust-settings"
             )
         });
-        let without_wait = self.without_wait.iter().map(describe_missing_wait);
+        let without_wait = self.describe_missing_waits(Surface::Http);
         missing.chain(unchecked).chain(without_wait).collect()
     }
-}
 
-const ONE_REPLICA: &str = "With min-replicas-to-write, a primary that has one replica stops whenever \
-    that replica does. If nothing fails over automatically, you can pass --backend-w 1 instead, and \
-    writes then wait for no replica.";
-const VOUCH: &str = "Make sure that every node has `appendonly yes`, `appendfsync always` and no \
-    eviction, and outside a cluster a `min-replicas-to-write` of half the nodes, rounded down. Then \
-    pass --backend-trust-settings to vouch for that.";
-const VOLATILE: &str =
-    "For a cache or a managed service, pass --backend-volatile to accept such losses instead.";
-
-fn describe_missing_wait(primary: &Address) -> String {
-    format!(
-        "{primary} has replicas, but does not let the gateway run WAIT; allow that, or pass \
-         --backend-w 1 to acknowledge writes that no replica has"
-    )
+    fn describe_missing_waits(&self, surface: Surface) -> impl Iterator<Item = String> {
+        let lower_w = Terms::of(surface).lower_backend_w;
+        self.without_wait.iter().map(move |primary| {
+            format!(
+                "{primary} has replicas, but does not let the gateway run WAIT; allow that, or {lower_w} \
+                 to acknowledge writes that no replica has"
+            )
+        })
+    }
 }
 
 #[cfg(test)]

@@ -75,9 +75,9 @@ impl Gateway {
         }
         let found = self.get(&key).await.map_err(|error| match error.code {
             Code::Conflict => Code::Conflict.error(format!(
-                "cannot read \"{}\", so choose a prefix that excludes it: {}",
+                "cannot read \"{}\", so {}: {error}",
                 key.escape_ascii(),
-                error
+                scan.exclusion
             )),
             _ => error,
         })?;

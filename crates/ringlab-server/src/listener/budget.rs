@@ -45,7 +45,8 @@ impl Budget {
         if threads.get() > threads_max {
             return Err(Error::Config(format!(
                 "{threads} HTTP threads would hold over half of the {files} files that this process \
-                 may open; raise `ulimit -n`, or lower --http-threads to {threads_max}"
+                 may open; raise `ulimit -n`, or lower {} to {threads_max}",
+                config.option_name("--http-threads", "http_threads")
             )));
         }
         let free = files.saturating_sub(threads.get() * FILES_PER_THREAD);

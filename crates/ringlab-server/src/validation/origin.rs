@@ -15,7 +15,7 @@ pub(super) fn problem(origin: &str) -> Option<String> {
         }
     };
     Some(format!(
-        "--cors-origin {origin:?} is not an origin as browsers send it; {remedy}"
+        "{origin:?} is not an origin as browsers send it; {remedy}"
     ))
 }
 

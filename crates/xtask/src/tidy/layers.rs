@@ -53,7 +53,7 @@ const CRATES: &[(&str, &[&str])] = &[
             "clock",
             "socket",
             "api_error",
-            "advice",
+            "terms",
             // The capitalized names are types, which are imported from the crate's root.
             "error",
             "Error",

@@ -2,6 +2,7 @@
 
 use crate::cluster::Cluster;
 use crate::kv::{ReadOptions, Result};
+use crate::store::api::Exclusion;
 use crate::store::api::Scan;
 use crate::store::backup;
 
@@ -36,7 +37,7 @@ impl Export {
         self.has_more = self.scan.advance(&page);
         let mut records = Vec::new();
         for entry in &page.entries {
-            backup::write_record(entry, &mut records)?;
+            backup::write_record(entry, Exclusion::ByPrefix, &mut records)?;
             self.keys += 1;
         }
         Ok(Some(text(records)))

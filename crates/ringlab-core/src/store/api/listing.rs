@@ -1,5 +1,6 @@
 //! Collects one response of a listing from the pages that a store scans.
 
+use std::fmt;
 use std::ops::RangeInclusive;
 
 use super::cursor::CURSOR_MARK;
@@ -33,8 +34,28 @@ pub struct Scan {
     pub content: Content,
     /// The number of replicas that must answer for each key.
     pub quorum: Quorum,
+    /// What to advise if a key cannot be read.
+    pub exclusion: Exclusion,
     /// How many keys to examine beyond `limit`, because earlier pages came short.
     surplus: usize,
+}
+
+/// How the caller of a scan or an export can get past a key that makes it fail. It displays as advice.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Exclusion {
+    /// The caller chooses the prefix.
+    ByPrefix,
+    /// The caller must read the whole store, so the key has to go.
+    ByRemoval,
+}
+
+impl fmt::Display for Exclusion {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::ByPrefix => "choose a prefix that excludes it",
+            Self::ByRemoval => "move or delete it",
+        })
+    }
 }
 
 /// How much a scan depends on the byte order of its keys.
@@ -131,6 +152,7 @@ impl Scan {
             limit: usize::MAX,
             content: Content::Values,
             quorum,
+            exclusion: Exclusion::ByPrefix,
             surplus: 0,
         }
     }
@@ -209,6 +231,7 @@ impl Listing {
                 Content::Keys
             },
             quorum: arguments.quorum,
+            exclusion: Exclusion::ByPrefix,
             surplus: 0,
         };
         Ok(Self {

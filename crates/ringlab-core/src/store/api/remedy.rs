@@ -24,6 +24,8 @@ pub enum Remedy {
     SeeStatus,
     /// Restore a node's damaged data, or give it up.
     AcceptLoss(NodeId),
+    /// Keep the directory of a node that is replaced, to salvage its data.
+    KeepForSalvage,
     /// Repeat a request with the quorums that the available replicas can give.
     LowerQuorum {
         /// The request.
@@ -98,6 +100,12 @@ impl Remedy {
                 "restore the node's directory, or accept that some writes may be missing by serving the closed directory \
                  with `ringlab serve`, and running `ringlab node accept-loss {id}`"
             ),
+            (Self::KeepForSalvage, Http | JavaScript) => {
+                "keep its directory for `ringlab export --salvage`".into()
+            }
+            (Self::KeepForSalvage, Rust) => {
+                "keep its directory for `offline::export` (with `salvage`)".into()
+            }
             (Self::LowerQuorum { kind, r, w }, _) => lower_quorum(kind, r, w, surface),
             (Self::DeleteWithoutCopy { is_conditional }, _) => format!(
                 "delete the key with {}{}, which makes no copy",

@@ -29,22 +29,29 @@ pub enum Problem {
 }
 
 impl Problem {
-    /// Describes the problem of a node, with its remedy.
+    /// Describes the problem of a node, with its remedy for an operator.
     #[must_use]
     pub fn describe(self, node: NodeId) -> String {
+        self.describe_on(Surface::Http, node)
+    }
+
+    /// Like [`Self::describe`], in the terms of `surface`.
+    #[must_use]
+    pub fn describe_on(self, surface: Surface, node: NodeId) -> String {
         let text = match self {
-            Self::Down => return ApiError::from(ChangeError::Unheard(node)).to_string(),
+            Self::Down => return ApiError::from(ChangeError::Unheard(node)).describe(surface),
             Self::DiskFull => {
                 "out of disk space or file descriptors; writes resume once some are free"
             }
             Self::Verifying => {
                 "asking its peers whether its data is current, for two seconds at most"
             }
-            Self::Unreadable => {
+            Self::Unreadable => &format!(
                 "the node keeps the file and retries, so fix the cause; it replaces a bad sector by \
                  itself if the other replicas must have every write; otherwise refill or replace the \
-                 node, and keep its directory for `ringlab export --salvage`"
-            }
+                 node, and {}",
+                Remedy::KeepForSalvage.describe(surface)
+            ),
             Self::AllEmpty => {
                 "every node has lost its data, so none can refill; restore their directories, or stop \
                  all processes, move their data directories away, start afresh and import a backup, \
@@ -52,7 +59,7 @@ impl Problem {
             }
             Self::Unrecoverable => &format!(
                 "damaged data has no intact replica; {}",
-                Remedy::AcceptLoss(node).describe(Surface::Http)
+                Remedy::AcceptLoss(node).describe(surface)
             ),
             Self::LowOnSpace => {
                 "low on disk space, so it refuses puts; delete keys, enlarge the disk, or move away \

@@ -19,10 +19,10 @@ fn refusal(node: &Settings, nodes: Option<u32>, change: fn(&mut Options)) -> Str
     change(&mut options);
     findings.judge(node, nodes, &options);
     assert_eq!(
-        findings.refusal().is_some(),
+        findings.refusal(Surface::Http).is_some(),
         !findings.warnings().is_empty()
     );
-    findings.refusal().unwrap_or_default()
+    findings.refusal(Surface::Http).unwrap_or_default()
 }
 
 #[test]

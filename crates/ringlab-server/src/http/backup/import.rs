@@ -5,6 +5,7 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::Uri;
 use ringlab_client::ImportResponse;
+use ringlab_core::internal::api::Surface;
 use ringlab_core::internal::backup::Stored;
 use ringlab_db::internal::backup::{Destination, Import, ImportOptions};
 use tokio::time::Instant;
@@ -46,7 +47,7 @@ pub(super) async fn import_keys(
         missing_only: query.flag("missing_only")?,
         skips_siblings: query.flag("skip_siblings")?,
     };
-    let mut import = Import::new(&app.store, options);
+    let mut import = Import::new(&app.store, options, Surface::Http);
     let result = read(&app, &mut import, body).await;
     result.map_err(|mut error| {
         error.message += &format!("{}{}", Stored::OF_REQUEST, import.stored());
