@@ -9,7 +9,10 @@ use crate::terms::Terms;
 /// Why the process at an address is no peer. It is the source of an [`io::Error`].
 #[derive(Debug, thiserror::Error)]
 #[error("{}", self.describe(Surface::Http))]
-#[cfg_attr(not(feature = "peers"), expect(dead_code))]
+#[cfg_attr(
+    not(feature = "peers"),
+    expect(dead_code, reason = "only TLS has handshakes")
+)]
 pub(super) enum Mismatch {
     OtherSecret,
     NoPeerPort,
