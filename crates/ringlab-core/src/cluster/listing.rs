@@ -76,7 +76,7 @@ impl Cluster {
             bytes += visitor(name, &Record { token, siblings })?;
             count += 1;
             if count == scan.limit || bytes >= Listing::BYTES_MAX {
-                let cursor = |next| scan.cursor_at(Some(&boundary(name, next)), true);
+                let cursor = |next| scan.cursor_at(Some(&boundary(name, next)));
                 return Ok(keys.first().and_then(|(_, it)| it.key()).map(cursor));
             }
         }

@@ -4,8 +4,8 @@
 //! 'k' | the position after the prefix, in base64url, or '~' for the beginning | '.' | a checksum of the prefix
 //! ```
 //!
-//! A store may append another dot and text of its own. Release 0.2.0 reads and writes only the form
-//! without a checksum, so a cluster of processes, which may include that release, still writes that.
+//! A store may append another dot and text of its own. A saved cursor may lack the checksum, because
+//! clusters of processes wrote none before release 3.0.0.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -61,14 +61,10 @@ impl Scan {
     }
 
     /// Returns the cursor of `position`, which must start with the prefix.
-    pub(crate) fn cursor_at(&self, position: Option<&[u8]>, has_checksum: bool) -> String {
+    pub(crate) fn cursor_at(&self, position: Option<&[u8]>) -> String {
         let rest = position.map(|position| URL_SAFE_NO_PAD.encode(&position[self.prefix.len()..]));
         let rest = rest.as_deref().unwrap_or(BEGINNING);
-        if has_checksum {
-            format!("{CURSOR_MARK}{rest}.{}", self.checksum())
-        } else {
-            format!("{CURSOR_MARK}{rest}")
-        }
+        format!("{CURSOR_MARK}{rest}.{}", self.checksum())
     }
 
     fn checksum(&self) -> String {

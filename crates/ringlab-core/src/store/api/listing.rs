@@ -175,7 +175,7 @@ impl Scan {
     }
 
     /// Returns whether a store that has to sort its keys must do so. Without bounds, it does only if
-    /// the client asked, because a gateway of release 0.2.0 cannot continue an ordered listing.
+    /// the client asked, because it must read all keys of the range before it can return the first.
     #[must_use]
     pub fn requires_order(&self) -> bool {
         let began_ordered = self

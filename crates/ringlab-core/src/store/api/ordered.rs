@@ -213,9 +213,8 @@ impl<'a> OrderedPlan<'a> {
             true => self.range.start,
             false => self.range.end.unwrap_or_default(),
         };
-        let has_checksum = presentation.deployment.is_one_process();
         let cursor = (self.has_more && stop.starts_with(&self.scan.prefix))
-            .then(|| self.scan.cursor_at(Some(&stop), has_checksum));
+            .then(|| self.scan.cursor_at(Some(&stop)));
         Ok(Page { entries, cursor })
     }
 

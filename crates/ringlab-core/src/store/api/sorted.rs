@@ -115,7 +115,7 @@ impl SortedKeys {
     ///
     /// Fails if the cursor of `scan` is invalid.
     pub fn cursor_in_place(scan: &Scan) -> ApiResult<String> {
-        Ok(scan.cursor_at(scan.position()?.as_deref(), true))
+        Ok(scan.cursor_at(scan.position()?.as_deref()))
     }
 
     /// Returns up to `limit` keys from the cursor of a `scan` that this [serves](Self::serves), and
@@ -147,13 +147,13 @@ impl SortedKeys {
             bytes += key.len() as u64;
             page.push(key.to_vec());
         }
-        Ok((page, stop.map(|stop| scan.cursor_at(Some(&stop), true))))
+        Ok((page, stop.map(|stop| scan.cursor_at(Some(&stop)))))
     }
 
     /// Ends a page at the limit of `scan`, if it was made from a larger [window](Scan::window).
     pub fn cut_to_limit(scan: &Scan, page: &mut Page) {
         if let Some([last, next, ..]) = page.entries.get(scan.limit.saturating_sub(1)..) {
-            page.cursor = Some(scan.cursor_at(Some(&boundary(&last.key, &next.key)), true));
+            page.cursor = Some(scan.cursor_at(Some(&boundary(&last.key, &next.key))));
             page.entries.truncate(scan.limit);
         }
     }

@@ -149,17 +149,16 @@ fn reads_the_renewals_of_0_3_0() {
 }
 
 #[test]
-fn a_cursor_is_refused_with_another_prefix_unless_it_has_the_form_of_0_2_0() {
+fn a_cursor_is_refused_with_another_prefix_unless_it_was_saved_without_a_checksum() {
     let scan = |prefix: &str, cursor: &str| {
         let mut scan = Scan::new(prefix.into(), Quorum::default());
         scan.cursor = Some(cursor.to_owned());
         scan
     };
-    let cursor = scan("a:", "").cursor_at(Some(b"a:tea"), true);
+    let cursor = scan("a:", "").cursor_at(Some(b"a:tea"));
     assert_eq!(scan("a:", &cursor).position(), Ok(Some(b"a:tea".into())));
     let refused = scan("b:", &cursor).position().unwrap_err();
     assert!(refused.message.contains("another prefix"));
-    assert_eq!(scan("a:", "").cursor_at(Some(b"a:tea"), false), "kdGVh");
     assert_eq!(scan("b:", "kdGVh").position(), Ok(Some(b"b:tea".into())));
 }
 

@@ -77,8 +77,8 @@ impl Manifest {
     }
 
     fn encode(&self, out: &mut Vec<u8>) {
-        // The oldest format that can describe the log is written, so that an earlier release can
-        // still open a store that has not been upgraded.
+        // The version also names the log's format. A start on a full disk continues the log of an
+        // earlier release, and the manifest must then go on describing that log.
         let version = match self.log_format {
             WAL_V1 => 1,
             WAL => 2,
