@@ -25,6 +25,9 @@ const BATCH: usize = 250;
 const ROUNDS: u64 = 5;
 const KEYS_PER_ROUND: u64 = 20_000;
 const LIFETIME: Duration = Duration::from_hours(24);
+/// How long the stores rest for each key after they are opened again. Meanwhile the nodes read all their records
+/// for anti-entropy, and gets are much slower.
+const REST_PER_KEY: Duration = Duration::from_micros(20);
 /// How long a listing and a writer run, alone and together.
 const CONCURRENT_TIME: Duration = Duration::from_secs(1);
 
@@ -317,6 +320,7 @@ async fn measure(keys: u64) -> Result<()> {
     );
 
     let stores = Store::open_both(directory).await?;
+    std::thread::sleep(REST_PER_KEY * u32::try_from(keys)?);
     for read in [
         Read::Get,
         Read::Keys,
