@@ -125,7 +125,7 @@ settings! {
     7 HedgePercentile {
         name: "hedge-percentile", field: hedge_percentile, unit: Unit::Percent,
         min: 0, max: 99, default: 0,
-        description: "latency percentile after which a read asks more than R replicas; 0 asks all at once, and any other value leaves the direct path to conditional requests",
+        description: "latency percentile after which a read asks more than R replicas; 0 asks all at once",
         source: "Dynamo asks all N, section 5; Cassandra's speculative_retry is 99",
     }
     8 RequestDeadline {
