@@ -5,11 +5,11 @@ use wasm_bindgen::prelude::*;
 
 #[cfg_attr(
     feature = "saved",
-    wasm_bindgen(module = "/generated/saved-8f0cd48716106723.js")
+    wasm_bindgen(module = "/generated/saved-0722ffdde675d113.js")
 )]
 #[cfg_attr(
     not(feature = "saved"),
-    wasm_bindgen(module = "/generated/server-c24f54fb35a03cb8.js")
+    wasm_bindgen(module = "/generated/server-a5f284afa7ebbfb6.js")
 )]
 extern "C" {
     #[wasm_bindgen(catch, js_name = connectToServer)]
@@ -52,7 +52,7 @@ extern "C" {
 }
 
 #[cfg(feature = "saved")]
-#[wasm_bindgen(module = "/generated/saved-8f0cd48716106723.js")]
+#[wasm_bindgen(module = "/generated/saved-0722ffdde675d113.js")]
 extern "C" {
     pub(crate) fn inject(engine: JsValue, memory: JsValue);
 

@@ -1,4 +1,4 @@
-// Turns the application's strings, bytes and objects into bytes. Whatever would not come back the same is refused.
+// Turns the application's strings, bytes and objects into bytes. Numbers and objects that JSON would lose are refused.
 
 import { DETACHED, isDetached } from '../detached.mjs';
 import { ClientError, invalidArgument } from './errors.mjs';
@@ -6,7 +6,6 @@ import { encodeBorrowed, encoder, shortAscii } from './text.mjs';
 
 export const TEXT_TYPE = 'text/plain; charset=utf-8';
 export const JSON_TYPE = 'application/json';
-const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /**
  * Unlike `instanceof`, this recognizes objects from another realm, such as a test runner's sandbox.
@@ -43,9 +42,7 @@ export function toBytes(name, data, mayBorrow) {
  * @param {string} text
  */
 export function checkText(name, text) {
-  // The method need not scan a string that the engine stores with one byte for each code unit.
-  const isWellFormed = /** @type {any} */ (text).isWellFormed?.() ?? !LONE_SURROGATE.test(text);
-  if (!isWellFormed)
+  if (!text.isWellFormed())
     throw invalidArgument(name, 'bytes or a string without lone surrogates, which UTF-8 cannot encode', text);
   return text;
 }
