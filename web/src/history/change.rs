@@ -104,7 +104,7 @@ impl<'a> Change<'a> {
 
     /// Returns whether keys have several copies before the change or after it.
     pub(crate) fn has_copies(self) -> bool {
-        self.before.quorum.0.max(self.after.quorum.0) > 1
+        self.before.copies().max(self.after.copies()) > 1
     }
 
     /// Returns whether any node gives up a copy.
@@ -150,11 +150,12 @@ impl<'a> Change<'a> {
             .after
             .lost
             .iter()
-            .filter(|it| it.0 == node && !self.has_copies());
+            .filter(|&&(primary, _)| primary == node && !self.has_copies());
+        let lost: u64 = lost.map(|(_, keys)| keys).sum();
         Keys {
             count,
             primaries: index.map(|index| self.after.ring.after[index]),
-            gained: count as i64 - (before.unwrap_or(0) + lost.map(|it| it.1).sum::<u64>()) as i64,
+            gained: count as i64 - (before.unwrap_or(0) + lost) as i64,
             has_come_or_gone: before.is_some() != index.is_some(),
         }
     }

@@ -92,13 +92,13 @@ pub(super) fn Chart(props: &Props) -> Html {
     };
     let steps = Change::all(entries).map(|change @ Change { before, after }| {
         let id = Some(after.id);
-        html! { <Step key={after.id} id={element_id(&prefix, after.id)} entries={Pair(before.clone(), after.clone())} {placement} is_selected={id == selected} progress={change.progress(pending)} on_select={&props.on_select} /> }
+        html! { <Step key={after.id} id={element_id(&prefix, after.id)} entries={Pair { before: before.clone(), after: after.clone() }} {placement} is_selected={id == selected} progress={change.progress(pending)} on_select={&props.on_select} /> }
     });
     html! {
         <div class="history-chart">
             <div class="history-axis" aria-hidden="true">
                 <strong>{ props.is_named.then_some(if is_ring { "Ring" } else { "hash mod n" }) }</strong>
-                <span class="history-unit">{ if entries.iter().any(|it| it.quorum.0 > 1) { "Share of copies" } else { "Share of keys" } }</span>
+                <span class="history-unit">{ if entries.iter().any(|it| it.copies() > 1) { "Share of copies" } else { "Share of keys" } }</span>
                 <span title="The fullest node, as a multiple of its fair share">{ "Fullest" }</span>
             </div>
             <div class="history-steps" ref={list} role={if has_changes { "listbox" } else { "group" }} aria-label={if is_ring { "Changes" } else { "Changes under hash mod n" }} tabindex={has_changes.then_some("0")}
@@ -134,11 +134,14 @@ fn reveal(list: &Element, id: &str) {
 }
 
 /// The entries before and after a change, compared by identity.
-struct Pair(Arc<HistoryEntry>, Arc<HistoryEntry>);
+struct Pair {
+    before: Arc<HistoryEntry>,
+    after: Arc<HistoryEntry>,
+}
 
 impl PartialEq for Pair {
     fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0) && Arc::ptr_eq(&self.1, &other.1)
+        Arc::ptr_eq(&self.before, &other.before) && Arc::ptr_eq(&self.after, &other.after)
     }
 }
 
@@ -154,7 +157,7 @@ struct StepProps {
 
 #[component]
 fn Step(props: &StepProps) -> Html {
-    let Pair(before, after) = &props.entries;
+    let Pair { before, after } = &props.entries;
     let change = Change { before, after };
     let (figure, word) = match props.placement {
         Placement::Ring => change.summary(props.progress).entry,
@@ -203,9 +206,8 @@ fn Step(props: &StepProps) -> Html {
 }
 
 fn outline(ribbon: &Ribbon) -> String {
-    let [[top, bottom], [end_top, end_bottom]] = ribbon
-        .spans
-        .map(|(top, bottom)| [top, bottom].map(|y| px(y * 1e3)));
+    let [[top, bottom], [end_top, end_bottom]] = [&ribbon.left, &ribbon.right]
+        .map(|end| [end.top, end.top + end.height].map(|y| px(y * 1e3)));
     format!(
         "M0 {top}C5 {top} 5 {end_top} 10 {end_top}V{end_bottom}C5 {end_bottom} 5 {bottom} 0 {bottom}Z"
     )
@@ -227,7 +229,7 @@ fn draw_ribbons(change: Change<'_>, placement: Placement) -> Html {
         return html! { <path class="ribbons-many" d={sent.map(outline).collect::<String>()} /> };
     }
     let paths = kept.into_iter().chain(moved).map(|ribbon| {
-        let giver = &change.before.members[ribbon.ends[0].start];
+        let giver = &change.before.members[ribbon.left.members.start];
         let class = match ribbon.flow {
             None => "ribbon-kept",
             Some(_) if is_former(ribbon) => "ribbon-former",
@@ -260,11 +262,11 @@ fn bar(entry: &HistoryEntry, placement: Placement) -> Html {
         );
     }
     let tags = Tags::new(members.iter().map(|member| member.name.as_str()));
-    let marks = members.iter().zip(edges.windows(2)).filter_map(|(member, edges)| {
-        let share = edges[1] - edges[0];
+    let marks = members.iter().zip(edges.array_windows()).filter_map(|(member, &[top, bottom])| {
+        let share = bottom - top;
         let tag = (share >= TAGGED_SHARE_MIN).then(|| tags.of(member.name.as_str())).filter(|tag| width_of(tag) <= TAG_WIDTH);
         (tag.is_some() || member.is_unreachable).then(|| {
-            let style = format!("{}; top: {}%; height: {}%", node_style(member.id), px(edges[0] * 100.0), px(share * 100.0));
+            let style = format!("{}; top: {}%; height: {}%", node_style(member.id), px(top * 100.0), px(share * 100.0));
             html! { <span class={member.is_unreachable.then_some("unreachable")} {style}>{ tag }</span> }
         })
     });

@@ -14,11 +14,41 @@ use crate::format::numbers::ratio;
 pub(super) struct Ribbon {
     /// `None` for the keys that stay on their node.
     pub flow: Option<Flow>,
-    /// The members at its left and its right end.
-    pub ends: [Range<usize>; 2],
-    /// Its top and bottom at each end.
-    pub spans: [(f64, f64); 2],
+    pub left: End,
+    pub right: End,
     keys: u64,
+}
+
+/// Where a ribbon meets a bar.
+#[derive(Debug)]
+pub(super) struct End {
+    /// The positions of the members whose part of the bar it meets.
+    pub members: Range<usize>,
+    pub top: f64,
+    pub height: f64,
+}
+
+#[derive(Clone, Copy)]
+enum Side {
+    Left,
+    Right,
+}
+
+impl Ribbon {
+    /// Creates a ribbon without a height, for [`stack`] to place.
+    fn new(flow: Option<Flow>, from: Range<usize>, to: Range<usize>, keys: u64) -> Self {
+        let [left, right] = [from, to].map(|members| End {
+            members,
+            top: 0.0,
+            height: 0.0,
+        });
+        Self {
+            flow,
+            left,
+            right,
+            keys,
+        }
+    }
 }
 
 /// Returns the top of each node's part of a bar, and then the bottom of the last.
@@ -33,19 +63,14 @@ pub(super) fn edges(keys: &[u64]) -> Vec<f64> {
 
 pub(super) fn of(change: Change<'_>, placement: Placement) -> Vec<Ribbon> {
     let moves = placement.of(change.after);
-    let ribbon = |flow, ends, keys| Ribbon {
-        flow,
-        ends,
-        keys,
-        spans: Default::default(),
-    };
     let mut kept = moves.before.clone();
     let mut ribbons = Vec::new();
     for flow in &moves.flows {
         kept[flow.from.start] = kept[flow.from.start].saturating_sub(flow.keys);
-        ribbons.push(ribbon(
+        ribbons.push(Ribbon::new(
             Some(flow.clone()),
-            [flow.from.clone(), flow.to.clone()],
+            flow.from.clone(),
+            flow.to.clone(),
             flow.keys,
         ));
     }
@@ -59,18 +84,23 @@ pub(super) fn of(change: Change<'_>, placement: Placement) -> Vec<Ribbon> {
             if let Some(to) = change.after.index_of(member.id) {
                 // Copies that were deleted are in no flow.
                 let kept = kept[from].min(moves.after[to]);
-                ribbons.push(ribbon(None, [from..from + 1, to..to + 1], kept));
+                ribbons.push(Ribbon::new(None, from..from + 1, to..to + 1, kept));
             }
         }
     }
     // Keys may have been put since the left bar was counted, so each end is scaled to its bar.
     stack(
         &mut ribbons,
-        0,
+        Side::Left,
         &moves.before,
         &edges(&placement.of(change.before).after),
     );
-    stack(&mut ribbons, 1, &moves.after, &edges(&moves.after));
+    stack(
+        &mut ribbons,
+        Side::Right,
+        &moves.after,
+        &edges(&moves.after),
+    );
     if placement == Placement::Ring {
         let supplies = supplies(change, &ribbons);
         ribbons.retain(|ribbon| !is_refilled(change, ribbon));
@@ -81,7 +111,7 @@ pub(super) fn of(change: Change<'_>, placement: Placement) -> Vec<Ribbon> {
 
 /// Returns whether a ribbon stands for keys that a wiped node did not keep, but gets back.
 fn is_refilled(change: Change<'_>, ribbon: &Ribbon) -> bool {
-    change.refills(&change.after.members[ribbon.ends[1].start])
+    change.refills(&change.after.members[ribbon.right.members.start])
 }
 
 /// Lays out what the surviving replicas sent in place of dead or wiped nodes. A receiver's ribbons divide
@@ -98,34 +128,51 @@ fn supplies(change: Change<'_>, ribbons: &[Ribbon]) -> Vec<Ribbon> {
                 .is_some_and(|it| change.is_former_share(it))
     };
     for former in ribbons.iter().filter(is_former) {
-        let senders = || supplied.iter().filter(|it| it.to == former.ends[1]);
+        let senders = || supplied.iter().filter(|it| it.to == former.right.members);
         let total = senders().map(|it| it.keys).sum();
-        let [left, (mut top, bottom)] = former.spans;
-        let heights = [left.1 - left.0, bottom - top];
+        let mut receiver_top = former.right.top;
         for flow in senders() {
-            let [from, to] = heights.map(|height| height * ratio(flow.keys, total));
-            let start = &mut tops[flow.from.start];
+            let share = ratio(flow.keys, total);
+            let sender_top = &mut tops[flow.from.start];
+            let left = End {
+                members: flow.from.clone(),
+                top: *sender_top,
+                height: former.left.height * share,
+            };
+            let right = End {
+                members: flow.to.clone(),
+                top: receiver_top,
+                height: former.right.height * share,
+            };
+            *sender_top += left.height;
+            receiver_top += right.height;
             supplies.push(Ribbon {
                 flow: Some(flow.clone()),
-                ends: [flow.from.clone(), flow.to.clone()],
-                spans: [(*start, *start + from), (top, top + to)],
+                left,
+                right,
                 keys: flow.keys,
             });
-            (*start, top) = (*start + from, top + to);
         }
     }
     supplies
 }
 
 /// Stacks one end of each ribbon on its node, in the order of the other ends, so that few cross.
-fn stack(ribbons: &mut [Ribbon], side: usize, keys: &[u64], edges: &[f64]) {
-    sorted::sort_by_key(ribbons, |it| (it.ends[side].start, it.ends[1 - side].start));
+fn stack(ribbons: &mut [Ribbon], side: Side, keys: &[u64], edges: &[f64]) {
+    sorted::sort_by_key(ribbons, |Ribbon { left, right, .. }| match side {
+        Side::Left => (left.members.start, right.members.start),
+        Side::Right => (right.members.start, left.members.start),
+    });
     let mut tops = edges.to_vec();
     for ribbon in ribbons {
-        let Range { start, end } = ribbon.ends[side];
-        let height =
-            (edges[end] - edges[start]) * ratio(ribbon.keys, keys[start..end].iter().sum());
-        ribbon.spans[side] = (tops[start], tops[start] + height);
-        tops[start] += height;
+        let placed = match side {
+            Side::Left => &mut ribbon.left,
+            Side::Right => &mut ribbon.right,
+        };
+        let Range { start, end } = placed.members;
+        let share = ratio(ribbon.keys, keys[start..end].iter().sum());
+        placed.top = tops[start];
+        placed.height = (edges[end] - edges[start]) * share;
+        tops[start] += placed.height;
     }
 }

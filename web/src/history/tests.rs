@@ -225,7 +225,7 @@ fn a_refill_has_a_ribbon_from_each_giver() {
         assert_eq!(sent, u64::from(copies - 1) * held);
 
         let mut ribbons = ribbons::of(change, Placement::Ring);
-        ribbons.retain(|ribbon| ribbon.ends[1].start == 0);
+        ribbons.retain(|ribbon| ribbon.right.members.start == 0);
         assert!(
             ribbons
                 .into_iter()

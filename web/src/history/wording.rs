@@ -154,7 +154,7 @@ impl Change<'_> {
     }
 
     fn is_everywhere(self) -> bool {
-        self.after.quorum.0 >= self.storing_nodes()
+        self.after.copies() >= self.storing_nodes()
     }
 }
 

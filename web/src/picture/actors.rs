@@ -116,7 +116,7 @@ pub(crate) fn draw(layout: &Layout, player: Option<&Player>, tally: Option<Tally
 }
 
 fn has_centred_tally(layout: &Layout) -> bool {
-    layout.levels.0 < CENTRED_TALLY_RADIUS
+    layout.outer_radius < CENTRED_TALLY_RADIUS
 }
 
 /// Draws a circle below the coordinator for each answer that it needs, filled once it has come.
@@ -179,7 +179,7 @@ pub(crate) fn route(
     scene: &Scene,
     layout: &Layout,
     story: Option<&Story>,
-    stops: (Stop, Stop),
+    (sender, receiver): (Stop, Stop),
 ) -> Option<[Point; 3]> {
     let chip = |stop| chip(layout, stop, story.map_or(YOU, |story| &story.user));
     let place = |stop| match stop {
@@ -192,7 +192,7 @@ pub(crate) fn route(
         }
         _ => Some(chip(stop)?.at),
     };
-    let (from, to) = (place(stops.0)?, place(stops.1)?);
+    let (from, to) = (place(sender)?, place(receiver)?);
     let length = distance(from, to).max(1.0);
     let bend = (length * 0.12).clamp(10.0, 26.0) / length;
     let control = (
@@ -200,7 +200,7 @@ pub(crate) fn route(
         from.1.midpoint(to.1) + (to.0 - from.0) * bend,
     );
     let end = |stop, at| chip(stop).map_or(at, |chip| edge(&chip, control));
-    Some([end(stops.0, from), control, end(stops.1, to)])
+    Some([end(sender, from), control, end(receiver, to)])
 }
 
 pub(crate) fn arrowhead([_, control, (x, y)]: [Point; 3]) -> Path {

@@ -19,7 +19,11 @@ pub(crate) fn ColoursByName(props: &Props) -> Html {
     let style = use_memo(
         (props.names.clone(), shared.slots.clone()),
         |(names, known)| {
-            let slot_of = |name: &String| Some(known.iter().find(|it| it.0 == *name)?.1);
+            let slot_of = |name: &String| {
+                known
+                    .iter()
+                    .find_map(|(other, slot)| (other == name).then_some(*slot))
+            };
             let slots = Vec::from_iter(names.iter().map(slot_of));
             let mut free = (1..u32::MAX).filter(|&slot| !slots.contains(&Some(slot)));
             let slots = slots.iter().filter_map(|slot| slot.or_else(|| free.next()));

@@ -100,11 +100,11 @@ fn vacated(scene: &Scene, columns: &Columns) -> Html {
         }
     }
     let (mut outlines, half) = (Path::default(), columns.pitch * 0.44);
-    let total = heights.iter().map(|it| it[1]).sum();
+    let total = heights.iter().map(|[_, after]| after).sum();
     for (copies, x) in heights
         .iter()
         .zip(&columns.xs)
-        .filter(|it| it.0[0] > it.0[1])
+        .filter(|([before, after], _)| before > after)
     {
         let [top, bottom] = copies.map(|copies| columns.level(ratio(copies, total)));
         outlines.line([

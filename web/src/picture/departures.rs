@@ -10,36 +10,53 @@ use super::dots::Dots;
 pub(super) const FLIGHT_MS: f64 = 1_000.0;
 /// The time over which the dots of one batch leave.
 const BATCH_SPREAD_MS: f64 = 600.0;
-/// How long a replay shows the old columns, and the time over which its dots then leave.
-const REPLAY_MS: (f64, f64) = (500.0, 1_500.0);
+/// How long a replay shows the old columns.
+const REPLAY_PAUSE_MS: f64 = 500.0;
+/// The time over which a replay's dots then leave.
+const REPLAY_SPREAD_MS: f64 = 1_500.0;
+/// The departure of a copy whose data has not arrived.
+const WAITING: f64 = f64::INFINITY;
 
-/// When each copy leaves, by its key, its old node and its new one. That is infinity while it waits.
+/// Identifies a copy's flight from one frame to the next.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Flight {
+    key: u64,
+    from: Option<NodeId>,
+    to: Option<NodeId>,
+}
+
+/// When each copy leaves.
 #[derive(Debug, Default)]
-pub(super) struct Departures(SortedMap<(u64, Option<NodeId>, Option<NodeId>), f64>);
+pub(super) struct Departures {
+    scheduled: SortedMap<Flight, f64>,
+}
 
 impl Departures {
     /// Returns the departure of each copy that flies. If a move is already over when it first appears,
     /// as after opening a link, its flight is still shown, after a pause on the old columns.
     pub(super) fn update(&mut self, dots: &Dots, now_ms: f64) -> Vec<Option<f64>> {
-        let known = std::mem::take(&mut self.0);
+        let known = std::mem::take(&mut self.scheduled);
         let departures = dots.replicas.iter().map(|replica| {
-            let id = dots.all[replica.dot].id;
-            let key = (id, replica.from.or(replica.to), replica.to);
+            let flight = Flight {
+                key: dots.all[replica.dot].id,
+                from: replica.from.or(replica.to),
+                to: replica.to,
+            };
             // A fraction from 0 to 1, which spreads the departures evenly.
-            let delay = f64::from((id >> 8) as u8) / f64::from(u8::MAX);
+            let delay = f64::from((flight.key >> 8) as u8) / f64::from(u8::MAX);
             let waits = if replica.moves() {
                 replica.is_pending
             } else {
                 replica.is_missing
             };
-            let departure = match known.get(&key) {
-                _ if waits => f64::INFINITY,
-                Some(&scheduled) if scheduled.is_finite() => scheduled,
-                Some(_) => now_ms + delay * BATCH_SPREAD_MS,
-                None if replica.moves() => now_ms + REPLAY_MS.0 + delay * REPLAY_MS.1,
+            let departure = match known.get(&flight) {
+                _ if waits => WAITING,
+                Some(&WAITING) => now_ms + delay * BATCH_SPREAD_MS,
+                Some(&scheduled) => scheduled,
+                None if replica.moves() => now_ms + REPLAY_PAUSE_MS + delay * REPLAY_SPREAD_MS,
                 None => return None,
             };
-            self.0.insert(key, departure);
+            self.scheduled.insert(flight, departure);
             Some(departure)
         });
         departures.collect()

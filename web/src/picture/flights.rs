@@ -269,7 +269,8 @@ impl<'a> Painter<'a> {
     fn add(&mut self, replica: &Replica, paint: (Look, Colour), at: Point) {
         let dots = &self.scene.dots;
         let dot = &dots.all[replica.dot];
-        let is_primary = match paint.0 {
+        let (look, _) = paint;
+        let is_primary = match look {
             Look::Vacated => replica.from == Some(dot.from),
             Look::Reserved => replica.to == Some(dot.to),
             _ => dots.is_primary(replica),
@@ -281,7 +282,7 @@ impl<'a> Painter<'a> {
                     .iter()
                     .any(|it| it.moves() && it.to == replica.from)
             };
-            if paint.0 != Look::Vacated || !is_reused() {
+            if look != Look::Vacated || !is_reused() {
                 self.tiles.push(names::tile(
                     self.scene,
                     dot,

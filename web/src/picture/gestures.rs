@@ -15,10 +15,17 @@ const CLICK_SLOP: f64 = 5.0;
 const WHEEL_PIXELS_PER_DOUBLING: f64 = 120.0;
 const PIXELS_PER_LINE: f64 = 32.0;
 
-/// The pointers that are pressed, and where each was last seen.
+#[derive(Debug)]
+struct Pointer {
+    id: i32,
+    /// Where it was last seen.
+    at: Point,
+}
+
+/// The pointers that are pressed.
 #[derive(Debug, Default)]
 pub(super) struct Gesture {
-    pointers: Vec<(i32, Point)>,
+    pointers: Vec<Pointer>,
     /// Whether the latest press became a drag or a pinch, so that its release is no click.
     has_moved: bool,
 }
@@ -27,26 +34,28 @@ impl Gesture {
     pub(super) fn press(&mut self, id: i32, at: Point) {
         self.release(id);
         self.has_moved = !self.pointers.is_empty();
-        self.pointers.push((id, at));
+        self.pointers.push(Pointer { id, at });
     }
 
     /// Returns whether releasing this pointer is a click.
     pub(super) fn is_click(&self, id: i32) -> bool {
-        !self.has_moved && self.pointers.iter().any(|pointer| pointer.0 == id)
+        !self.has_moved && self.pointers.iter().any(|pointer| pointer.id == id)
     }
 
     pub(super) fn release(&mut self, id: i32) {
-        self.pointers.retain(|pointer| pointer.0 != id);
+        self.pointers.retain(|pointer| pointer.id != id);
     }
 
     pub(super) fn drag(&mut self, id: i32, to: Point, projection: Projection) -> Option<Move> {
-        let (_, last) = self.pointers.iter_mut().find(|pointer| pointer.0 == id)?;
+        let Pointer { at: last, .. } = self.pointers.iter_mut().find(|pointer| pointer.id == id)?;
         self.has_moved |= distance(*last, to) > CLICK_SLOP;
         if !self.has_moved {
             return None;
         }
         let from = std::mem::replace(last, to);
-        if let Some(&(_, other)) = self.pointers.iter().find(|pointer| pointer.0 != id) {
+        if let Some(&Pointer { at: other, .. }) =
+            self.pointers.iter().find(|pointer| pointer.id != id)
+        {
             let factor = distance(to, other).max(1.0) / distance(from, other).max(1.0);
             return Some(zoom_at(
                 projection,
@@ -54,7 +63,8 @@ impl Gesture {
                 factor,
             ));
         }
-        let by = locate(projection, from).0 - locate(projection, to).0;
+        let [(from_offset, _), (to_offset, _)] = [from, to].map(|at| locate(projection, at));
+        let by = from_offset - to_offset;
         let has_crossed_gap = by.abs() > 0.5;
         Some(Move::Pan(if has_crossed_gap { 0.0 } else { by }))
     }

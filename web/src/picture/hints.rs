@@ -19,14 +19,14 @@ const DROP: f64 = 32.0;
 
 pub(super) fn draw(scene: &Scene, layout: &Layout, hints: &[(NodeId, u64)]) -> Option<Html> {
     let columns = layout.columns.as_ref().filter(|_| !hints.is_empty())?;
-    let rows = if layout.levels.0 > 240.0 { 2 } else { 1 };
+    let rows = if layout.outer_radius > 240.0 { 2 } else { 1 };
     if columns.pitch < PILE_WIDTH_MIN {
         let total = hints.iter().map(|(_, held)| held).sum();
         let top = (
             layout.projection.centre.0,
             columns.anchor(0).1 + DROP + PITCH,
         );
-        return Some(pile(top, layout.levels.0 * 0.5, rows, total));
+        return Some(pile(top, layout.outer_radius * 0.5, rows, total));
     }
     let piles = hints.iter().filter_map(|&(node, held)| {
         let index = scene.index_of(node)?;

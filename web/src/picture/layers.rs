@@ -124,7 +124,7 @@ fn Rim(Props { scene, layout, .. }: &Props) -> Html {
     let highlight = scene.highlight(&visible);
     let band = Band {
         projection: layout.projection,
-        levels: layout.levels,
+        levels: (layout.outer_radius, layout.inner_radius),
         colour: &|owner| scene.range_colour(NodeId(owner as u32)),
     };
     html! {
@@ -160,7 +160,8 @@ fn Interior(Props { scene, layout, .. }: &Props) -> Html {
 pub(super) fn has_total(scene: &Scene, layout: &Layout) -> bool {
     let has_zones = scene.nodes.iter().any(|node| node.zone.is_some());
     // In a small ring, the outlines of the zones would strike it through.
-    let has_room = layout.has_labels() && (!has_zones || layout.levels.0 >= ZONED_TOTAL_RADIUS_MIN);
+    let has_room =
+        layout.has_labels() && (!has_zones || layout.outer_radius >= ZONED_TOTAL_RADIUS_MIN);
     has_room && scene.change != Change::Modulo
 }
 
@@ -174,8 +175,8 @@ fn total(scene: &Scene, layout: &Layout) -> Option<Html> {
     let (x, y) = layout.projection.centre;
     let rise = match layout.columns {
         None => 0.0,
-        Some(_) if scene.has_ring() => layout.levels.0 * TOTAL_RISE,
-        Some(_) => layout.levels.0 * 0.82,
+        Some(_) if scene.has_ring() => layout.outer_radius * TOTAL_RISE,
+        Some(_) => layout.outer_radius * 0.82,
     };
     let noun = if keys == 1 { "key" } else { "keys" };
     if scene.has_names() && layout.columns.is_some() {
@@ -235,7 +236,7 @@ fn ring_axis(scene: &Scene, layout: &Layout) -> Html {
         &[0.0, 0.25, 0.75, 1.0]
     };
     let labels = offsets.iter().map(|&offset| {
-        let (x, y) = layout.projection.point(offset, layout.levels.0 + 8.0);
+        let (x, y) = layout.projection.point(offset, layout.outer_radius + 8.0);
         let angle = layout.projection.turn(offset) * 360.0;
         let angle = if (120.0..240.0).contains(&angle) { angle - 180.0 } else { angle };
         html! { <g transform={format!("rotate({angle:.1} {x:.1} {y:.1})")}>{ label("o-small c-middle", (x, y), &scene.window.label_at(offset)) }</g> }
@@ -245,7 +246,7 @@ fn ring_axis(scene: &Scene, layout: &Layout) -> Html {
 
 /// Writes the owner's tag on each range that is wide enough.
 fn range_tags(scene: &Scene, layout: &Layout, spans: &[Span]) -> Html {
-    let level = layout.levels.0.midpoint(layout.levels.1);
+    let level = layout.outer_radius.midpoint(layout.inner_radius);
     let pixels = layout.projection.length(level);
     let marked = markers::marked(scene, layout);
     let wide = spans
@@ -255,7 +256,7 @@ fn range_tags(scene: &Scene, layout: &Layout, spans: &[Span]) -> Html {
         let node = scene.owner_of(span)?;
         let (text, at) = (&node.tag, layout.projection.point(span.start.midpoint(span.end), level));
         let fits = span.width() * pixels > width_of(text) + 8.0 && scene.range_colour(node.id) == Colour::Node(node.id);
-        let is_covered = marked.iter().any(|&(offset, ..)| distance(layout.on_band(offset), at) < TAGGED_WIDTH_MIN);
+        let is_covered = marked.iter().any(|marker| distance(layout.on_band(marker.offset), at) < TAGGED_WIDTH_MIN);
         (fits && !is_covered).then(|| html! { <g style={columns::node_style(node.id)}>{ label("o-tag o-small c-middle", at, text) }</g> })
     });
     tags.collect()
@@ -265,7 +266,7 @@ fn range_tags(scene: &Scene, layout: &Layout, spans: &[Span]) -> Html {
 fn named_keys(scene: &Scene, layout: &Layout, keys: &[KeyLoad]) -> Html {
     const LEADER: f64 = 24.0;
     let projection = layout.projection;
-    let room = (layout.levels.1 - LEADER) * 0.64;
+    let room = (layout.inner_radius - LEADER) * 0.64;
     let gap = (LINE_HEIGHT - 2.0) / projection.length(layout.beyond(LEADER + room));
     let is_pinned = |key: &KeyLoad| scene.pin.as_ref().is_some_and(|pin| pin.token == key.token);
     let mut keys: Vec<_> = keys
@@ -286,7 +287,7 @@ fn named_keys(scene: &Scene, layout: &Layout, keys: &[KeyLoad]) -> Html {
     let dots: Html = dots.collect();
     sorted::sort_by_key(&mut keys, |(_, key)| !is_pinned(key));
     keys.truncate((0.6 / gap) as usize);
-    sorted::sort_by(&mut keys, |one, other| one.0.total_cmp(&other.0));
+    sorted::sort_by(&mut keys, |(one, _), (other, _)| one.total_cmp(other));
     let mut places: Vec<_> = keys.iter().map(|(offset, _)| *offset).collect();
     spread(&mut places, gap, (0.0, 1.0));
     let mut leaders = Path::default();

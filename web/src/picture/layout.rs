@@ -76,8 +76,10 @@ pub(crate) enum Target {
 pub(crate) struct Layout {
     pub size: Point,
     pub projection: Projection,
-    /// The outer and inner radius of the band of ranges.
-    pub levels: (f64, f64),
+    /// The radius of the outer edge of the band of ranges.
+    pub outer_radius: f64,
+    /// The radius of its inner edge.
+    pub inner_radius: f64,
     /// The radius of the dots on the ring.
     pub dot_radius: f64,
     /// `None` while named keys take their room.
@@ -209,9 +211,13 @@ impl Columns {
             (size, up.min(size * ROW_SPACING_MAX))
         };
         // Of equally large dots, the narrowest column shows differences best.
+        let dot_size = |across| {
+            let (size, _) = spacing_for(across);
+            size
+        };
         let across = (1..=40)
             .rev()
-            .max_by(|&one, &other| spacing_for(one).0.total_cmp(&spacing_for(other).0))
+            .max_by(|&one, &other| dot_size(one).total_cmp(&dot_size(other)))
             .unwrap_or(1);
         let fill = if pitch < NAMED_PITCH { 1.0 } else { 0.92 };
         // Names give up some height for the shares of the ring, as long as they stay easy to read.
@@ -378,7 +384,8 @@ impl Layout {
                 centre,
                 gap: if scene.window.is_whole() { 0.0 } else { GAP },
             },
-            levels: (outer, outer * 0.945),
+            outer_radius: outer,
+            inner_radius: outer * 0.945,
             dot_radius: (outer * dot_size).max((outer / 60.0).min(2.0)),
             columns: None,
             on_ring: Vec::new(),
@@ -387,7 +394,7 @@ impl Layout {
             actors,
         };
         if scene.named_keys().is_some() {
-            layout.levels.1 = outer * 0.88;
+            layout.inner_radius = outer * 0.88;
         } else if !scene.nodes.is_empty() {
             layout.place_dots(scene, needs);
             layout.labels = names::place(scene, &layout);
@@ -399,11 +406,11 @@ impl Layout {
         let slots = stack(scene);
         // Beside a ring, modulo keeps the ring's scale.
         let radius = if scene.has_large_cards {
-            self.levels.1
+            self.inner_radius
         } else if scene.has_ring() || scene.change == Change::Modulo {
-            self.levels.0 * DOTS_INNER - self.dot_radius
+            self.outer_radius * DOTS_INNER - self.dot_radius
         } else {
-            self.levels.0 * 1.15
+            self.outer_radius * 1.15
         };
         let columns = Columns::new(
             scene,
@@ -450,7 +457,7 @@ impl Layout {
         };
         let (outer, inner) = (
             self.beyond(self.dot_radius + 3.0),
-            self.levels.0 * DOTS_INNER,
+            self.outer_radius * DOTS_INNER,
         );
         let radius = outer + (inner - outer) * f64::from(depth) / f64::from(u8::MAX);
         let offset = scene.window.offset_of(position(token))?;
@@ -461,27 +468,27 @@ impl Layout {
 
     /// Returns the radius that is `depth` pixels inside the band.
     pub(crate) fn beyond(&self, depth: f64) -> f64 {
-        self.levels.1 - depth
+        self.inner_radius - depth
     }
 
     /// Returns whether there is room for the total and the tokens.
     pub(crate) fn has_labels(&self) -> bool {
-        self.levels.0 >= LABELLED_RADIUS_MIN
+        self.outer_radius >= LABELLED_RADIUS_MIN
     }
 
     pub(crate) fn is_large(&self) -> bool {
-        self.levels.0 >= LARGE_RADIUS_MIN
+        self.outer_radius >= LARGE_RADIUS_MIN
     }
 
     /// Returns the point in the middle of the band at an offset.
     pub(crate) fn on_band(&self, offset: f64) -> Point {
-        let (outer, inner) = self.levels;
+        let (outer, inner) = (self.outer_radius, self.inner_radius);
         self.projection.point(offset, outer.midpoint(inner))
     }
 
     pub(crate) fn marker_radius(&self, scene: &Scene) -> f64 {
-        let room = self.projection.length(self.levels.0) / scene.ranges.all.len() as f64;
-        (self.levels.0 * 0.047)
+        let room = self.projection.length(self.outer_radius) / scene.ranges.all.len() as f64;
+        (self.outer_radius * 0.047)
             .min(room / 6.0)
             .clamp(if self.has_labels() { 10.0 } else { 8.0 }, 16.0)
     }
@@ -512,11 +519,11 @@ impl Layout {
             return Some(Target::Node(node));
         }
         let (offset, level) = locate(self.projection, at);
-        let is_within = (0.0..=1.0).contains(&offset) && level <= self.levels.0;
+        let is_within = (0.0..=1.0).contains(&offset) && level <= self.outer_radius;
         if is_within && let Some(token) = self.key_near(scene, offset) {
             return Some(Target::Token(token));
         }
-        if is_within && level >= self.levels.1 && scene.has_ring() {
+        if is_within && level >= self.inner_radius && scene.has_ring() {
             let token = scene.window.token_at(offset);
             return if scene.has_tokens {
                 Some(Target::Token(token))
@@ -537,10 +544,10 @@ impl Layout {
         }
         let points = super::markers::marked(scene, self)
             .into_iter()
-            .filter(|&(.., is_removed)| !is_removed);
+            .filter(|marker| !marker.is_removed);
         let distances =
-            points.map(|(offset, node, _)| (distance(self.on_band(offset), at), node.id));
-        let (distance, node) = distances.min_by(|one, other| one.0.total_cmp(&other.0))?;
+            points.map(|marker| (distance(self.on_band(marker.offset), at), marker.node.id));
+        let (distance, node) = nearest(distances)?;
         (distance <= self.marker_radius(scene)).then_some(node)
     }
 
@@ -551,15 +558,15 @@ impl Layout {
                 key.token,
             ))
         });
-        let (distance, token) = distances.min_by(|one, other| one.0.total_cmp(&other.0))?;
-        (distance * self.projection.length(self.levels.1) <= KEY_REACH).then_some(token)
+        let (distance, token) = nearest(distances)?;
+        (distance * self.projection.length(self.inner_radius) <= KEY_REACH).then_some(token)
     }
 
     fn dot_near(&self, scene: &Scene, at: Point) -> Option<usize> {
         if let Some(columns) = self.columns.as_ref().filter(|it| it.has_names)
             && let Some((index, _)) = self
                 .resting(scene)
-                .find(|it| names::Area::new(it.1, columns.spacing).contains(at))
+                .find(|&(_, middle)| names::Area::new(middle, columns.spacing).contains(at))
         {
             return Some(index);
         }
@@ -571,7 +578,7 @@ impl Layout {
         let distances = on_ring
             .chain(self.resting(scene))
             .map(|(index, point)| (distance(point, at), index));
-        let (distance, index) = distances.min_by(|one, other| one.0.total_cmp(&other.0))?;
+        let (distance, index) = nearest(distances)?;
         (distance <= DOT_REACH).then_some(index)
     }
 
@@ -581,6 +588,11 @@ impl Layout {
         let is_hit = |middle: &f64| is_level && (middle - x).abs() <= columns.pitch / 2.0;
         columns.xs.iter().position(is_hit)
     }
+}
+
+/// Returns the candidate with the least distance, and that distance.
+fn nearest<T>(candidates: impl Iterator<Item = (f64, T)>) -> Option<(f64, T)> {
+    candidates.min_by(|(one, _), (other, _)| one.total_cmp(other))
 }
 
 pub(crate) fn distance(one: Point, other: Point) -> f64 {

@@ -15,8 +15,10 @@ pub(crate) fn entries(scene: &Scene) -> Vec<Entry> {
     let has = |is_counted: fn(&Replica) -> bool| scene.dots.replicas.iter().any(is_counted);
     let outage = |look, symbol| {
         let mut dots = scene.dots.all.iter();
-        let (dot, colour) =
-            dots.find_map(|dot| Some((dot, dot.alarm().filter(|it| it.0 == look)?.1)))?;
+        let (dot, colour) = dots.find_map(|dot| {
+            let (alarm, colour) = dot.alarm()?;
+            (alarm == look).then_some((dot, colour))
+        })?;
         Some(Entry::new(
             symbol,
             colour,

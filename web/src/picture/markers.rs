@@ -16,17 +16,23 @@ const SUBJECT_MARKERS_MAX: usize = 8;
 /// The least average distance between ticks on the band, in pixels.
 const TICK_SPACING: f64 = 3.0;
 
-/// Returns the position of each virtual node to mark, its node, and whether it has been removed. On
-/// a crowded ring, that is only those of the node that is singled out.
-pub(super) fn marked<'a>(scene: &'a Scene, layout: &Layout) -> Vec<(f64, &'a Node, bool)> {
+/// The mark of a virtual node.
+pub(super) struct Marker<'a> {
+    /// Where it is drawn, as a fraction of the ring. That is beside the virtual node if markers would overlap.
+    pub offset: f64,
+    pub node: &'a Node,
+    pub is_removed: bool,
+}
+
+/// Returns the markers to draw. On a crowded ring, those are only of the node that is singled out.
+pub(super) fn marked<'a>(scene: &'a Scene, layout: &Layout) -> Vec<Marker<'a>> {
     let subject = scene.subject().filter(|_| {
         scene.is_crowded() && scene.has_tokens && scene.has_ring() && scene.window.is_whole()
     });
     let has_all = scene.has_markers();
-    if !has_all
-        && (subject.is_none()
-            || scene.ranges.all.len() > SUBJECT_MARKERS_MAX * scene.nodes.len() + 1)
-    {
+    let has_few_per_node = scene.ranges.all.len() <= SUBJECT_MARKERS_MAX * scene.nodes.len() + 1;
+    let marks_subject = subject.is_some() && has_few_per_node;
+    if !has_all && !marks_subject {
         return Vec::new();
     }
     let removed = scene
@@ -40,17 +46,26 @@ pub(super) fn marked<'a>(scene: &'a Scene, layout: &Layout) -> Vec<(f64, &'a Nod
     let points =
         points.filter(|((_, id), _)| has_all || subject.is_some_and(|node| node.id == *id));
     let mut marked: Vec<_> = points
-        .filter_map(|((offset, id), is_removed)| Some((offset, scene.node(id)?, is_removed)))
+        .filter_map(|((offset, id), is_removed)| {
+            Some(Marker {
+                offset,
+                node: scene.node(id)?,
+                is_removed,
+            })
+        })
         .collect();
-    sorted::sort_by(&mut marked, |one, other| one.0.total_cmp(&other.0));
-    let gap = (2.0 * layout.marker_radius(scene) + 1.0) / layout.projection.length(layout.levels.1);
-    let mut offsets = Vec::from_iter(marked.iter().map(|marker| marker.0));
+    sorted::sort_by(&mut marked, |one, other| {
+        one.offset.total_cmp(&other.offset)
+    });
+    let gap =
+        (2.0 * layout.marker_radius(scene) + 1.0) / layout.projection.length(layout.inner_radius);
+    let mut offsets = Vec::from_iter(marked.iter().map(|marker| marker.offset));
     separate(&mut offsets, gap);
     for (marker, offset) in marked.iter_mut().zip(offsets) {
-        marker.0 = offset.rem_euclid(1.0);
+        marker.offset = offset.rem_euclid(1.0);
     }
     // Where there is no room and markers still overlap, the newest node is on top.
-    sorted::sort_by_key(&mut marked, |&(_, node, is_removed)| (!is_removed, node.id));
+    sorted::sort_by_key(&mut marked, |marker| (!marker.is_removed, marker.node.id));
     marked
 }
 
@@ -71,11 +86,11 @@ fn separate(offsets: &mut [f64], gap: f64) {
 pub(super) fn draw(scene: &Scene, layout: &Layout) -> Option<Html> {
     let radius = layout.marker_radius(scene);
     let marked = marked(scene, layout);
-    let markers = marked.iter().enumerate().map(|(index, &(offset, node, is_removed))| {
+    let markers = marked.iter().enumerate().map(|(index, &Marker { offset, node, is_removed })| {
         let at = layout.on_band(offset);
         let mut node = node.clone();
         if is_removed { node.presence = Presence::Removed; }
-        if marked[index + 1..].iter().any(|above| distance(layout.on_band(above.0), at) < radius + 8.0) {
+        if marked[index + 1..].iter().any(|above| distance(layout.on_band(above.offset), at) < radius + 8.0) {
             // Part of a tag would read as another.
             node.tag.clear();
         }
@@ -92,7 +107,7 @@ pub(super) fn draw(scene: &Scene, layout: &Layout) -> Option<Html> {
 /// Cuts the band where each range begins, if there is room, and points out the highlighted ranges,
 /// which may be thinner than a pixel.
 pub(super) fn boundaries(layout: &Layout, ranges: &[Span], highlight: Option<&[Span]>) -> Html {
-    let (outer, inner) = layout.levels;
+    let (outer, inner) = (layout.outer_radius, layout.inner_radius);
     let most = (layout.projection.length(outer) / TICK_SPACING) as usize;
     let ticks = |spans: &[Span], step: usize, radii: [f64; 2]| {
         let mut path = Path::default();
@@ -118,7 +133,7 @@ pub(super) fn boundaries(layout: &Layout, ranges: &[Span], highlight: Option<&[S
 
 /// Draws arrowheads that point clockwise along the band.
 pub(super) fn arrows(layout: &Layout) -> Html {
-    let (outer, inner) = layout.levels;
+    let (outer, inner) = (layout.outer_radius, layout.inner_radius);
     let reach = (outer - inner) * 0.22;
     let back = reach / layout.projection.length(outer);
     let middle = outer.midpoint(inner);

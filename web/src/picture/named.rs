@@ -16,7 +16,7 @@ pub(super) fn draw(scene: &Scene, layout: &Layout) -> Option<Html> {
     let pinned = scene.pin.as_ref();
     let pinned = pinned.and_then(|pin| Some((pin.token, pin.key.as_deref()?)));
     let stored = scene.user_keys.iter().map(|key| (key.token, &*key.name));
-    let others = stored.filter(|&(token, _)| pinned.is_none_or(|pin| pin.0 != token));
+    let others = stored.filter(|&(token, _)| pinned.is_none_or(|(pinned, _)| pinned != token));
     // On a small ring, a name would cover the cards. Their title has it.
     let has_room = layout.is_large() || !scene.has_large_cards;
     let mut taken = Vec::from_iter(layout.labels.iter().map(|label| label.area));
@@ -27,7 +27,7 @@ pub(super) fn draw(scene: &Scene, layout: &Layout) -> Option<Html> {
         .filter(|&(token, _)| !layout.labels.iter().any(|it| it.token == token))
         .filter_map(|(token, name)| {
             let offset = scene.window.offset_of(position(token))?;
-            let text = shorten(name, layout.levels.0 * 0.4);
+            let text = shorten(name, layout.outer_radius * 0.4);
             let half = half_width(&text);
             let (sin, cos) = (layout.projection.turn(offset) * std::f64::consts::TAU).sin_cos();
             let depth = 6.0 + sin.abs() * half + cos.abs() * HALF_HEIGHT;

@@ -80,8 +80,8 @@ impl Area {
             centre,
         ) = (self, layout.projection.centre);
         let farthest = ((x - centre.0).abs() + reach.0).hypot((y - centre.1).abs() + reach.1);
-        let is_clear = farthest < layout.levels.1
-            || distance(self.nearest_to(centre), centre) > layout.levels.0;
+        let is_clear = farthest < layout.inner_radius
+            || distance(self.nearest_to(centre), centre) > layout.outer_radius;
         is_clear
             && x >= reach.0
             && y >= reach.1
@@ -150,13 +150,13 @@ fn tile_width_of(text: &str) -> f64 {
 }
 
 fn font_size(layout: &Layout) -> f64 {
-    (layout.levels.0 / 19.0).clamp(FONT_SIZE_MIN, 15.0)
+    (layout.outer_radius / 19.0).clamp(FONT_SIZE_MIN, 15.0)
 }
 
 /// Gives each name the nearest free place to its dot, if possible without crossing another's leader line.
 pub(super) fn place(scene: &Scene, layout: &Layout) -> Vec<Label> {
     let mut labels = Vec::new();
-    if !scene.has_names() || layout.levels.0 < RADIUS_MIN {
+    if !scene.has_names() || layout.outer_radius < RADIUS_MIN {
         return labels;
     }
     let size = font_size(layout);
@@ -261,7 +261,7 @@ fn areas_around(
 fn obstacles(scene: &Scene, layout: &Layout) -> Vec<Area> {
     let (x, y) = layout.projection.centre;
     let square = |at, radius: f64| Area::new(at, (2.0 * radius, 2.0 * radius));
-    let total = Area::new((x, y - layout.levels.0 * TOTAL_RISE), (120.0, 16.0));
+    let total = Area::new((x, y - layout.outer_radius * TOTAL_RISE), (120.0, 16.0));
     let mut areas = Vec::from_iter(has_total(scene, layout).then_some(total));
     if let Some(columns) = &layout.columns {
         let (top, bottom) = (
@@ -296,11 +296,14 @@ fn obstacles(scene: &Scene, layout: &Layout) -> Vec<Area> {
         // The tokens that label the rim.
         None => areas.extend(
             [0.0, 0.25, 0.5, 0.75]
-                .map(|it| square(layout.projection.point(it, layout.levels.0 + 8.0), 14.0)),
+                .map(|it| square(layout.projection.point(it, layout.outer_radius + 8.0), 14.0)),
         ),
     }
-    for (offset, ..) in markers::marked(scene, layout) {
-        areas.push(square(layout.on_band(offset), layout.marker_radius(scene)));
+    for marker in markers::marked(scene, layout) {
+        areas.push(square(
+            layout.on_band(marker.offset),
+            layout.marker_radius(scene),
+        ));
     }
     if scene.has_corner_control {
         areas.push(Area {

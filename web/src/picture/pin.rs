@@ -27,7 +27,7 @@ pub(super) fn pin(scene: &Scene, layout: &Layout, names_roles: bool) -> Option<H
         .filter(|_| scene.change != Change::Modulo)?;
     let offset = scene.window.offset_of(position(pin.token))?;
     let [outer, inner] =
-        [layout.levels.0, layout.levels.1].map(|at| layout.projection.point(offset, at));
+        [layout.outer_radius, layout.inner_radius].map(|at| layout.projection.point(offset, at));
     // The key restarts the animation for each token.
     Some(html! {
         <g key={pin.token.0} data-layer="pin">
@@ -50,7 +50,10 @@ pub(super) fn pin(scene: &Scene, layout: &Layout, names_roles: bool) -> Option<H
 fn walk(scene: &Scene, layout: &Layout, pin: &Pin) -> Html {
     let start = position(pin.token);
     let Walk { stops, .. } = Walk::new(scene, pin);
-    let length = stops.iter().map(|stop| stop.0 - start).fold(0.0, f64::max);
+    let length = stops
+        .iter()
+        .map(|(offset, _)| offset - start)
+        .fold(0.0, f64::max);
     let path = along_band(layout, start, length);
     let radius = if scene.has_markers() {
         layout.marker_radius(scene)
@@ -63,8 +66,8 @@ fn walk(scene: &Scene, layout: &Layout, pin: &Pin) -> Html {
         let exact = layout.on_band(offset);
         let own = markers
             .iter()
-            .filter(|marker| marker.1.id == node)
-            .map(|marker| layout.on_band(marker.0));
+            .filter(|marker| marker.node.id == node)
+            .map(|marker| layout.on_band(marker.offset));
         let at = own.min_by(|&one, &other| distance(one, exact).total_cmp(&distance(other, exact)));
         let reached = (offset - start) / length.max(f64::EPSILON);
         html! {
@@ -135,8 +138,7 @@ pub(super) fn trace(scene: &Scene, layout: &Layout, index: usize) -> Option<Html
     let (dot, on_ring) = (scene.dots.all.get(index)?, *layout.on_ring.get(index)?);
     let copies = layout
         .resting(scene)
-        .filter(|it| it.0 == index)
-        .map(|it| it.1);
+        .filter_map(|(dot, at)| (dot == index).then_some(at));
     let has_names = layout.columns.as_ref()?.has_names;
     let circles = Vec::from_iter(on_ring.into_iter().chain(copies.filter(|_| !has_names)));
     Some(html! {

@@ -39,10 +39,14 @@ pub(crate) fn SideBySide(props: &Props) -> Html {
             Rc::new(dots.unwrap_or_default())
         })
     });
+    let [ring_dots, modulo_dots] = &*dots;
     let token = use_state_eq(|| None);
-    let selected = dots[0].all.iter().position(|dot| Some(dot.token) == *token);
+    let selected = ring_dots
+        .all
+        .iter()
+        .position(|dot| Some(dot.token) == *token);
     let on_pick = use_callback(
-        (dots[0].clone(), token.setter(), props.on_select.clone()),
+        (ring_dots.clone(), token.setter(), props.on_select.clone()),
         |target, (dots, token, on_select)| match target {
             Some(Target::Node(node)) => on_select.emit(node),
             Some(Target::Dot(index)) => token.set(dots.all.get(index).map(|dot| dot.token)),
@@ -67,19 +71,20 @@ pub(crate) fn SideBySide(props: &Props) -> Html {
         ..Scene::default()
     };
     let mut scenes = [
-        scene(Change::Shown, &dots[0]),
-        scene(Change::Modulo, &dots[1]),
+        scene(Change::Shown, ring_dots),
+        scene(Change::Modulo, modulo_dots),
     ];
     share_scale(&mut scenes);
     let [ring, modulo] = scenes;
-    let sentence = selected.and_then(|index| remainders::explain(&modulo, &dots[1].all[index]));
+    let sentence = selected.and_then(|index| remainders::explain(&modulo, &modulo_dots.all[index]));
     // Columns without a ring need less width, so they take their scale from the ring's area.
     let area = use_node_ref();
     let ring_size = use_visible_size(&area);
+    let [ring_moved, modulo_moved] = props.moved;
     html! {
         <div class={classes!("side-by-side", ring.has_names().then_some("named"))}>
-            <Thumbnail title="Consistent hashing" moved={props.moved[0]} scene={ring} {area} {selected} on_pick={&on_pick} />
-            <Thumbnail title="hash mod n" moved={props.moved[1]} scene={modulo} {ring_size} {selected} {on_pick} />
+            <Thumbnail title="Consistent hashing" moved={ring_moved} scene={ring} {area} {selected} on_pick={&on_pick} />
+            <Thumbnail title="hash mod n" moved={modulo_moved} scene={modulo} {ring_size} {selected} {on_pick} />
             <div class="comparison-caption">
                 <p role="status" class={sentence.is_none().then_some("muted")}>{ sentence.unwrap_or_else(|| CAPTION.into()) }</p>
                 { replay }

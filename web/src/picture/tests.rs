@@ -125,7 +125,7 @@ fn every_node_range_and_dot_is_hit_where_it_is_drawn() {
             assert_eq!(layout.hit(&scene, badge), Some(Target::Node(node.id)));
 
             let middle = (index as f64 + 0.5) / f64::from(count);
-            let on_band = layout.projection.point(middle, layout.levels.0 - 2.0);
+            let on_band = layout.projection.point(middle, layout.outer_radius - 2.0);
             let Some(Target::Token(token)) = layout.hit(&scene, on_band) else {
                 panic!("missed the range of {}", node.name);
             };

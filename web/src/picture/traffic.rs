@@ -193,7 +193,11 @@ impl Surface {
         let Self { scene, layout, .. } = self;
         let requests = frame.requests.iter().filter_map(|request| {
             let offset = scene.window.offset_of(position(request.token))?;
-            let at = |distance| layout.projection.point(offset, layout.levels.0 + distance);
+            let at = |distance| {
+                layout
+                    .projection
+                    .point(offset, layout.outer_radius + distance)
+            };
             Some(if request.ok {
                 (Kind::Request, [at(12.0), at(7.0), at(2.0)])
             } else {

@@ -31,7 +31,8 @@ impl Walk {
             if walk.stops.len() == pin.replicas.len() {
                 break;
             }
-            if pin.replicas.contains(&node) && walk.stops.iter().all(|stop| stop.1 != node) {
+            let is_first_visit = walk.stops.iter().all(|&(_, visited)| visited != node);
+            if pin.replicas.contains(&node) && is_first_visit {
                 walk.stops.push(point);
             } else {
                 walk.skipped.push(point);
@@ -43,8 +44,9 @@ impl Walk {
         }
         let zone = |node| scene.node(node)?.zone.as_ref();
         walk.skipped.retain(|&(at, node)| {
-            let mut earlier = walk.stops.iter().filter(|stop| stop.0 <= at);
-            earlier.any(|stop| stop.1 == node || zone(node).is_some() && zone(node) == zone(stop.1))
+            let shares_zone = |other| zone(node).is_some() && zone(node) == zone(other);
+            let mut earlier = walk.stops.iter().filter(|&&(offset, _)| offset <= at);
+            earlier.any(|&(_, replica)| replica == node || shares_zone(replica))
         });
         walk
     }

@@ -166,7 +166,7 @@ impl Change<'_> {
         ];
         let (keys, what) = gains
             .into_iter()
-            .find(|gain| gain.0 > 0)
+            .find(|&(keys, _)| keys > 0)
             .unwrap_or((0, "restored"));
         Summary {
             sentence: format!("{}: {effect}.", self.label()),
@@ -191,8 +191,9 @@ impl Change<'_> {
     fn suppliers(self) -> String {
         let supplied = &self.after.held.supplied;
         let members = self.after.members.iter();
-        let suppliers =
-            Vec::from_iter(members.filter(|it| supplied.iter().any(|sent| sent.0 == it.id)));
+        let suppliers = Vec::from_iter(
+            members.filter(|it| supplied.iter().any(|&(sender, ..)| sender == it.id)),
+        );
         match suppliers.len() {
             1..=NAMED_MAX => list(suppliers.iter().map(|member| member.name.to_string())),
             _ => "the other replicas".to_owned(),

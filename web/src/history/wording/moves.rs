@@ -1,14 +1,17 @@
 //! Says what a change of nodes moves, and why if that is surprising.
 
+use std::ops::RangeInclusive;
+
 use ringlab_sim::internal::engine::protocol::{Cause, Member, UndoAction};
 
 use super::{Change, Progress, Summary, bars};
 use crate::format::numbers::{percent_of, ratio};
 use crate::format::text::plural;
 
-/// The multiples of its fair share outside which a node's part is called unfair, and far from fair.
-const FAIR: [f64; 2] = [0.75, 1.3];
-const FAR: [f64; 2] = [0.6, 1.6];
+/// The multiples of its fair share within which a node's part counts as fair.
+const FAIR: RangeInclusive<f64> = 0.75..=1.3;
+/// The multiples outside which it is far from fair.
+const NEARLY_FAIR: RangeInclusive<f64> = 0.6..=1.6;
 /// From this many virtual nodes, more of them are no remedy.
 const VIRTUAL_NODES_ENOUGH: u32 = 64;
 
@@ -101,7 +104,9 @@ impl Change<'_> {
         if rows.iter().any(|&(_, copies)| copies > 0) {
             summary.bars = bars(held.ring.after.iter().sum(), &rows);
             // If the change only deletes copies, the headline counts those instead.
-            summary.repeated_bars = 0..usize::from(summary.entry.0 == self.figure(copies));
+            let (headline_figure, _) = &summary.entry;
+            let is_repeated = *headline_figure == self.figure(copies);
+            summary.repeated_bars = 0..usize::from(is_repeated);
         }
         summary
     }
@@ -185,10 +190,10 @@ impl Change<'_> {
     fn unfairness(self, node: &Member, copies: u64, progress: Progress) -> Option<String> {
         let amount = match ratio(copies, self.after.held.ideal) {
             _ if self.after.has_few_keys() || self.after.held.ideal == 0 => return None,
-            share if share < FAR[0] => "far less",
-            share if share > FAR[1] => "far more",
-            share if share < FAIR[0] => "less",
-            share if share > FAIR[1] => "more",
+            share if share < *NEARLY_FAIR.start() => "far less",
+            share if share > *NEARLY_FAIR.end() => "far more",
+            share if share < *FAIR.start() => "less",
+            share if share > *FAIR.end() => "more",
             _ => return None,
         };
         let reason = if self.after.held.spreads_over_zones && self.has_copies() {

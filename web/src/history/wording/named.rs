@@ -40,9 +40,13 @@ impl Summary {
     pub(crate) fn named_briefly(&self) -> Vec<Named> {
         let room = ROOM.saturating_sub(self.sentence.chars().count());
         let fits = self.named.iter().map(Named::length).sum::<usize>() <= room;
-        let mut group = match (&self.named[..], &self.merged) {
-            ([group], _) | (_, Some(group)) if !fits => group.clone(),
-            _ => return self.named.clone(),
+        // Only a single group can be shortened, so several give way to the one that merges them.
+        let single = match &self.named[..] {
+            [only] => Some(only),
+            _ => self.merged.as_ref(),
+        };
+        let Some(mut group) = single.filter(|_| !fits).cloned() else {
+            return self.named.clone();
         };
         while group.length() > room && group.keys.len() > 1 {
             group.keys.pop();

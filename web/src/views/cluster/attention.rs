@@ -8,6 +8,14 @@ use crate::ui::dom::reveal;
 
 const PICTURE: &str = ".ownership-stage:not([hidden]), .side-by-side";
 
+/// The state whose changes deserve the user's attention.
+#[derive(Clone, Copy, PartialEq)]
+struct Progress {
+    actions: u32,
+    is_blocked: bool,
+    is_comparing: bool,
+}
+
 /// After each action, reveals within `root` a request that plays, or the reason for a wait.
 #[hook]
 pub(super) fn use_attention(root: &NodeRef, panel: &PanelProps, is_playing: bool) {
@@ -28,12 +36,18 @@ pub(super) fn use_attention(root: &NodeRef, panel: &PanelProps, is_playing: bool
         None
     };
     // A selection also changes the subject, but is no reason to scroll.
-    let event = (frame.actions, frame.blockers.is_empty(), view.is_comparing);
-    let seen = use_mut_ref(|| (event, false));
+    let progress = Progress {
+        actions: frame.actions,
+        is_blocked: !frame.blockers.is_empty(),
+        is_comparing: view.is_comparing,
+    };
+    let seen = use_mut_ref(|| (progress, false));
     let (root, has_acted) = (root.clone(), state.has_acted || view.is_comparing);
-    use_effect_with((event, is_playing), move |&(event, is_playing)| {
-        let (earlier, was_playing) = seen.replace((event, is_playing));
-        if (event != earlier || is_playing && !was_playing)
+    use_effect_with((progress, is_playing), move |&(progress, is_playing)| {
+        let (earlier, was_playing) = seen.replace((progress, is_playing));
+        let has_begun_playing = is_playing && !was_playing;
+        let has_news = progress != earlier || has_begun_playing;
+        if has_news
             && has_acted
             && let Some((root, subject)) = root.cast::<Element>().zip(subject)
             && let Ok(Some(element)) = root.query_selector(subject)

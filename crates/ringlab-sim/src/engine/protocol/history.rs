@@ -13,7 +13,7 @@ pub const HISTORY_MAX: usize = 100;
 /// The most keys for which a history records each move by name.
 pub const NAMED_KEYS_MAX: u64 = 24;
 /// With fewer keys than this for each node, chance affects the balance more than the ring does.
-pub const KEYS_PER_NODE_MIN: u64 = 30;
+pub(crate) const KEYS_PER_NODE_MIN: u64 = 30;
 
 /// A layout, and the change that led to it. The figures count every key that existed at the time.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -247,6 +247,13 @@ pub struct HistoryUpdate {
 }
 
 impl HistoryEntry {
+    /// Returns N, the number of copies of each key.
+    #[must_use]
+    pub const fn copies(&self) -> u32 {
+        let (n, ..) = self.quorum;
+        n
+    }
+
     /// Returns the number of keys.
     #[must_use]
     pub fn total(&self) -> u64 {
