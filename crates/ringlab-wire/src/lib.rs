@@ -111,9 +111,9 @@ impl Frame {
 fn encode(body: &impl Serialize, out: &mut Vec<u8>) -> Result<(), Error> {
     let (start, body_start) = (out.len(), out.len() + PREFIX_BYTES);
     out.resize(body_start, 0);
-    let length = postcard::to_io(body, &mut *out)
+    let length = postcard::to_extend(body, out)
         .map_err(|_| Error::Malformed)
-        .and_then(|out| check_length(out.len() - body_start))
+        .and_then(|()| check_length(out.len() - body_start))
         .inspect_err(|_| out.truncate(start))?;
     out[start..body_start].copy_from_slice(&(length as u32).to_le_bytes());
     Ok(())
@@ -133,10 +133,7 @@ fn decode<T>(
 }
 
 fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Error> {
-    match postcard::take_from_bytes(body) {
-        Ok((parsed, [])) => Ok(parsed),
-        _ => Err(Error::Malformed),
-    }
+    postcard::from_bytes_exact(body).map_err(|_| Error::Malformed)
 }
 
 fn check_length(length: usize) -> Result<usize, Error> {

@@ -113,7 +113,7 @@ impl DownloadError {
 /// Serializes a message.
 #[must_use]
 pub fn encode<M: Serialize>(message: &M) -> Vec<u8> {
-    postcard::to_stdvec(message).expect("messages contain only types that postcard can serialize")
+    postcard::to_vec(message).expect("messages contain only types that postcard can serialize")
 }
 
 /// Deserializes a message. Returns `None` if `bytes` is malformed.

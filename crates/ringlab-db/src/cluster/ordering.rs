@@ -35,7 +35,7 @@ pub(super) struct Turn {
 }
 
 /// The turns of the writes of one job.
-pub(super) type Turns = SmallVec<[Turn; 1]>;
+pub(super) type Turns = SmallVec<Turn, 1>;
 
 /// The rounds of one job, from their start until their clients have the answers.
 ///

@@ -5,7 +5,7 @@ use std::sync::mpsc;
 
 use foldhash::HashMap;
 use ringlab_core::store::{AdminError, Outcome, Request, RequestId};
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use super::relay::{Replies, ReplyTo};
 
@@ -13,9 +13,9 @@ pub(crate) type AdminReply = mpsc::SyncSender<Result<(), AdminError>>;
 
 /// The outcome of each request in a batch, in request order. An entry is `None` if the node stopped
 /// before it answered that request.
-pub(crate) type Outcomes = SmallVec<[Option<Outcome>; 1]>;
+pub(crate) type Outcomes = SmallVec<Option<Outcome>, 1>;
 /// The requests of one job.
-pub(crate) type Batch = SmallVec<[Request; 1]>;
+pub(crate) type Batch = SmallVec<Request, 1>;
 
 /// The requests in flight, whose number the node limits.
 pub(super) struct Requests {
@@ -62,7 +62,7 @@ impl Requests {
         reply: ReplyTo,
     ) -> impl Iterator<Item = (RequestId, Request)> + use<> {
         let client = Client {
-            outcomes: smallvec![None; requests.len()],
+            outcomes: SmallVec::from_elem(None, requests.len()),
             unanswered: requests.len(),
             reply,
         };

@@ -18,7 +18,7 @@ const COMPRESSION_LEVEL: u8 = 3;
 pub fn pack(keyspace: &Keyspace) -> Option<String> {
     let mut bytes = Vec::new();
     for row in 0..keyspace.len() {
-        bytes = write_row(keyspace, row, bytes);
+        write_row(keyspace, row, &mut bytes);
         if bytes.len() > BYTES_MAX {
             return None;
         }
@@ -40,9 +40,9 @@ pub fn unpack(text: &str) -> Option<Keyspace> {
 }
 
 /// Appends a row's key, requests and size to `bytes`.
-pub(super) fn write_row(keyspace: &Keyspace, row: u32, bytes: Vec<u8>) -> Vec<u8> {
+pub(super) fn write_row(keyspace: &Keyspace, row: u32, bytes: &mut Vec<u8>) {
     let (key, load) = (Bytes::new(keyspace.key(row)), keyspace.load_of(row));
-    postcard::to_extend(&(key, load.requests, load.bytes), bytes).expect("a vector takes any row")
+    postcard::to_extend(&(key, load.requests, load.bytes), bytes).expect("a vector takes any row");
 }
 
 /// Takes a row from the start of `bytes`, or returns `None` if they do not begin with one.

@@ -26,7 +26,7 @@ impl Part {
     pub fn new(keyspace: &Keyspace, start: u32) -> Self {
         let (mut end, keys, mut rows) = (start, keyspace.len(), Vec::new());
         while end < keys && rows.len() < PART_BYTES {
-            rows = write_row(keyspace, end, rows);
+            write_row(keyspace, end, &mut rows);
             end += 1;
         }
         Self { end, keys, rows }

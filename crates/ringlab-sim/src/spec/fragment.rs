@@ -62,7 +62,7 @@ impl ClusterSpec {
     /// # Ok::<(), ringlab_sim::internal::spec::FragmentError>(())
     /// ```
     pub fn to_fragment(&self) -> Result<String, FragmentError> {
-        let bytes = postcard::to_stdvec(&SpecV2::from(self)).map_err(|_| FragmentError::Broken)?;
+        let bytes = postcard::to_vec(&SpecV2::from(self)).map_err(|_| FragmentError::Broken)?;
         if bytes.len() > INFLATED_BYTES_MAX {
             return Err(FragmentError::TooLong {
                 bytes: bytes.len() as u64,
@@ -109,8 +109,5 @@ fn unpack<T: DeserializeOwned>(packed: &str) -> Result<T, FragmentError> {
     let packed = packed.map_err(|_| FragmentError::Broken)?;
     let bytes = decompress_to_vec_with_limit(&packed, INFLATED_BYTES_MAX);
     let bytes = bytes.map_err(|_| FragmentError::Broken)?;
-    match postcard::take_from_bytes(&bytes) {
-        Ok((value, [])) => Ok(value),
-        _ => Err(FragmentError::Broken),
-    }
+    postcard::from_bytes_exact(&bytes).map_err(|_| FragmentError::Broken)
 }

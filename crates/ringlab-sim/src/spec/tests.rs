@@ -215,7 +215,7 @@ fn rejects_unknown_setting() {
         KeySource::Sample,
     );
     let rest = (ClusterSpec::fresh(1).nodes, 9_u32, Vec::<Write>::new());
-    let bytes = postcard::to_stdvec(&(head, rest)).unwrap();
+    let bytes = postcard::to_vec(&(head, rest)).unwrap();
     let error = ClusterSpec::from_fragment(&fragment_of_bytes(&bytes)).unwrap_err();
     assert_eq!(error.to_string(), "unknown setting \"number-of-things\"");
 }

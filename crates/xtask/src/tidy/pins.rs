@@ -5,7 +5,7 @@ use super::repository::Repository;
 use crate::tools::WASM_BINDGEN;
 
 /// The major version of wasm-opt, which Trunk and npm spell differently.
-const WASM_OPT: &str = "132";
+const WASM_OPT: &str = "134";
 
 pub(super) fn check(repository: &Repository) -> Vec<Violation> {
     let pins = [

@@ -265,7 +265,7 @@ impl<'a> OrderedPlan<'a> {
             && self.admits(key)
         {
             let holders = merge.holders().filter_map(|(_, it)| it.current.as_ref());
-            let reports = SmallVec::<[_; 4]>::from_iter(holders.map(|(_, report)| report));
+            let reports = SmallVec::<_, 4>::from_iter(holders.map(|(_, report)| report));
             self.add_candidate(key, &reports);
             drop(reports);
             merge.skip();

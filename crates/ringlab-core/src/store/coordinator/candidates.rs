@@ -44,9 +44,9 @@ pub(super) fn dot_issuers<K: Ord>(
     key: &Key,
     is_sloppy: bool,
     rank: impl Fn(NodeId) -> K,
-) -> SmallVec<[(NodeId, Option<NodeId>); 4]> {
+) -> SmallVec<(NodeId, Option<NodeId>), 4> {
     let owners = || quorum.first_list().map(|node| (node, None));
-    let mut available = SmallVec::<[_; 4]>::new();
+    let mut available = SmallVec::<_, 4>::new();
     available.extend(owners().filter(|&(node, _)| (view.health)(node) != Health::Down));
     sorted::sort_by_key(&mut available, |&(node, _)| {
         (rank(node), (view.health)(node))

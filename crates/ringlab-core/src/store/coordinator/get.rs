@@ -33,7 +33,7 @@ pub(super) struct Get {
     /// Replicas whose replies the response waits for, even once it has a quorum.
     awaited: Vec<NodeId>,
     /// The versions returned by each node.
-    replies: SmallVec<[(NodeId, Siblings); 3]>,
+    replies: SmallVec<(NodeId, Siblings), 3>,
     /// The merge of all replies.
     merged: Siblings,
     /// During blocking read repair, the pending answer and the quorum of nodes that have stored it.

@@ -28,7 +28,7 @@ pub(super) struct Put {
     write: Arc<NewVersion>,
     quorum: Quorum,
     /// The remaining candidates, with the next one last.
-    issuers: SmallVec<[DotIssuer; 3]>,
+    issuers: SmallVec<DotIssuer, 3>,
     /// The candidate that the write was last sent to.
     current_issuer: Option<DotIssuer>,
     /// The issuer's record, including the new version. `None` until the dot is assigned.
@@ -53,7 +53,7 @@ impl Put {
         key: Key,
         write: NewVersion,
         quorum: Quorum,
-        mut issuers: SmallVec<[DotIssuer; 3]>,
+        mut issuers: SmallVec<DotIssuer, 3>,
         out: &mut Outbox<'_>,
     ) -> Self {
         issuers.reverse();

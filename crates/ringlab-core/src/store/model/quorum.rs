@@ -51,7 +51,7 @@ pub struct Quorum {
     /// Votes required from each list. The second is 0 if there is only one list.
     needed: [u32; 2],
     /// The distinct replicas in list order, followed by the fallbacks.
-    voters: SmallVec<[Voter; 4]>,
+    voters: SmallVec<Voter, 4>,
 }
 
 #[derive(Clone, Debug)]

@@ -108,10 +108,10 @@ impl Issuer {
         siblings: &mut Siblings,
         actor: Actor,
         write: &NewVersion,
-    ) -> Result<(Dot, SmallVec<[Dot; 2]>), Message> {
+    ) -> Result<(Dot, SmallVec<Dot, 2>), Message> {
         let mut context = write.context.clone();
         siblings.extend_to_renewals(&mut context);
-        let mut unread: SmallVec<[Dot; 2]> = siblings.unread(&context).collect();
+        let mut unread: SmallVec<Dot, 2> = siblings.unread(&context).collect();
         let versions = unread.len() as u32 + 1;
         let limit = write.siblings_max;
         if write.merge == Merge::LastWriterWins && context.has_origins() {

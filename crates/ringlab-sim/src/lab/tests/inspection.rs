@@ -191,6 +191,6 @@ fn frames_survive_postcard() {
     let mut lab = lab(10);
     lab.control(Fault::Crash(NodeId(1)));
     let frame = lab.then(add_node(), 2);
-    let decoded: Frame = postcard::from_bytes(&postcard::to_stdvec(&frame).unwrap()).unwrap();
+    let decoded: Frame = postcard::from_bytes(&postcard::to_vec(&frame).unwrap()).unwrap();
     assert_eq!(format!("{decoded:?}"), format!("{frame:?}"));
 }

@@ -129,7 +129,7 @@ impl Branch {
     }
 
     fn size_with(&self, applied: usize, action: &Action) -> usize {
-        let size = postcard::to_stdvec(action).map_or(0, |bytes| bytes.len());
+        let size = postcard::serialized_size(action).unwrap_or(0);
         self.sizes[..applied].last().unwrap_or(&0) + size
     }
 }

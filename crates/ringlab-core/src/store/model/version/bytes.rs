@@ -60,7 +60,7 @@ impl Siblings {
         let reader = &mut Reader::new(bytes);
         let count = reader.length()?;
         let capacity = count.min(reader.rest().len() / VERSION_BYTES_MIN);
-        let mut versions = SmallVec::<[Version; 1]>::with_capacity(capacity);
+        let mut versions = SmallVec::<Version, 1>::with_capacity(capacity);
         for _ in 0..count {
             let version = read_version(reader)?;
             if versions.last().is_some_and(|last| last.dot >= version.dot) {
@@ -90,7 +90,7 @@ impl Siblings {
 }
 
 /// Moves `versions` to a shared slice. The usual single version takes only that one allocation.
-fn share(versions: SmallVec<[Version; 1]>) -> Arc<[Version]> {
+fn share(versions: SmallVec<Version, 1>) -> Arc<[Version]> {
     match versions.into_inner() {
         Ok(only) => Arc::new(only),
         Err(versions) => versions.into_vec().into(),
@@ -129,7 +129,7 @@ pub(super) fn write_context(out: &mut Vec<u8>, context: &VersionVector) {
 pub(super) fn read_context(reader: &mut Reader<'_>) -> Result<VersionVector, Malformed> {
     let count = reader.length()?;
     let capacity = count.min(reader.rest().len() / ENTRY_BYTES_MIN);
-    let mut counters = SmallVec::<[(Actor, u64); 1]>::with_capacity(capacity);
+    let mut counters = SmallVec::<(Actor, u64), 1>::with_capacity(capacity);
     for _ in 0..count {
         let Dot { actor, counter } = read_dot(reader)?;
         if counters.last().is_some_and(|last| last.0 >= actor) {

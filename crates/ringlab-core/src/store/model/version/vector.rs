@@ -72,7 +72,7 @@ impl Dot {
 pub struct VersionVector {
     /// Sorted by actor, without duplicates or zero counters, so equal vectors encode identically.
     /// One entry is stored inline, which avoids a heap allocation for a key that has only one actor.
-    pub(super) counters: SmallVec<[(Actor, u64); 1]>,
+    pub(super) counters: SmallVec<(Actor, u64), 1>,
     /// Set only in the context of a write that has passed through a sequencer. It belongs to the
     /// [`Version`](super::Version), whose released fields cannot grow.
     pub(crate) fencing: Option<Fencing>,

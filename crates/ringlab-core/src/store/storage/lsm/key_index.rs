@@ -31,7 +31,7 @@ pub(super) use file::{KeyFile, Unusable};
 pub(super) use listing::KeyReader;
 
 /// A key or a bound. A short one is stored inline, so comparing it follows no pointer.
-pub(super) type InlineKey = SmallVec<[u8; 24]>;
+pub(super) type InlineKey = SmallVec<u8, 24>;
 
 const KEYS_SUFFIX: &str = ".keys";
 /// The temporary file of a key file that is too large to sort at once.
