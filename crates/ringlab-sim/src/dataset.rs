@@ -1,20 +1,19 @@
 //! Key sets, read from a file or generated from a seed.
 
 #[cfg(feature = "internal")]
-pub mod keyfile;
+pub(crate) mod keyfile;
 #[cfg(feature = "internal")]
-pub mod loading;
-pub mod packed;
+pub(crate) mod loading;
+pub(crate) mod packed;
 #[cfg(feature = "internal")]
-pub mod population;
+pub(crate) mod population;
 #[cfg(feature = "internal")]
-pub mod transfer;
+pub(crate) mod transfer;
 
 /// The key file reader, which lives in [`ringlab_keyfile`].
 #[cfg(feature = "internal")]
-pub mod reader {
+pub(crate) mod reader {
     pub use ringlab_keyfile::{
-        Column, NewTranscoder, Options, ReadError, Reader, Reading, Report, Role, Sink, Syntax,
-        Transcoder,
+        Options, ReadError, Reader, Reading, Report, Role, Syntax, Transcoder,
     };
 }

@@ -8,7 +8,7 @@
 //! do most undo and redo steps. A rebuild keeps the stored records, the clients' causal contexts
 //! and the injected faults, and is not reported as data movement.
 
-pub mod protocol;
+pub(crate) mod protocol;
 
 mod active_change;
 mod change_queue;

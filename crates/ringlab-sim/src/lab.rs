@@ -26,10 +26,10 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-pub mod protocol;
-pub mod sampling;
-pub mod test_run;
-pub mod words;
+pub(crate) mod protocol;
+pub(crate) mod sampling;
+pub(crate) mod test_run;
+pub(crate) mod words;
 
 mod goal;
 mod loads;

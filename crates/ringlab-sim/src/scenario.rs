@@ -13,7 +13,8 @@
 //! Lines before the first step configure the cluster. A step starts with `> ` and is followed by
 //! its expected output, up to the next step, blank line or comment. Comment lines start with `#`.
 
-pub mod diagram;
+#[cfg(test)]
+mod diagram;
 
 mod parse;
 mod refusals;

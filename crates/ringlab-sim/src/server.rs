@@ -25,7 +25,7 @@ use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::store::{Client, Outcome, Request};
 use ringlab_core::time::Instant;
 
-pub use self::listing::list;
+pub(crate) use self::listing::list;
 use self::requests::Requests;
 pub use self::requests::Round;
 use self::update::SharedUpdate;

@@ -27,13 +27,13 @@ pub const VIRTUAL_NODES: &str = "virtual nodes";
 /// The name of one node's virtual node count in [`SpecError::OutOfBounds`].
 pub const NODE_POINTS: &str = "virtual nodes of one node";
 /// Maximum total number of virtual nodes.
-pub const POINTS_MAX: u64 = 1 << 20;
+pub(crate) const POINTS_MAX: u64 = 1 << 20;
 /// Maximum number of keys in a dataset.
 pub const KEYS_MAX: u32 = 5_000_000;
 /// Maximum Zipf exponent, in thousandths.
 pub const EXPONENT_MAX: u32 = 3_000;
 /// Maximum number of written keys in a spec.
-pub const WRITES_MAX: usize = 500_000;
+pub(crate) const WRITES_MAX: usize = 500_000;
 
 /// The initial state of a simulated cluster.
 ///
@@ -55,7 +55,7 @@ pub struct ClusterSpec {
 }
 
 /// A key and its last written value, or `None` for a delete.
-pub type Write = (Arc<[u8]>, Option<Arc<[u8]>>);
+pub(crate) type Write = (Arc<[u8]>, Option<Arc<[u8]>>);
 
 /// Where the keys come from.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -258,7 +258,7 @@ impl ClusterSpec {
 
 /// Returns the name `node-{number}`.
 #[must_use]
-pub fn numbered_name(number: u32) -> NodeName {
+pub(crate) fn numbered_name(number: u32) -> NodeName {
     format!("node-{number}")
         .parse()
         .unwrap_or_else(|_| unreachable!("`node-K` is a valid node name"))

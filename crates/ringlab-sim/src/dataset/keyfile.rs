@@ -4,7 +4,7 @@
 mod tests;
 
 use ringlab_core::keyspace::KeyspaceBuilder;
-pub use ringlab_keyfile::internal::{GZIP_SLICE_BYTES, HEAD_BYTES};
+pub use ringlab_keyfile::internal::HEAD_BYTES;
 
 use super::loading::{Format, ImportError, ImportReport, Loader, Loading, Stage, builder};
 use super::reader::{Options, ReadError, Reader, Reading, Report, Syntax};

@@ -11,8 +11,7 @@ use ringlab_core::internal::keyspace::Sorting;
 use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
 use serde::{Deserialize, Serialize};
 
-pub use ringlab_keyfile::internal::BAD_ROWS_KEPT_MAX;
-pub use ringlab_keyfile::{BadRow, BadRowReason, ImportError};
+pub use ringlab_keyfile::{BadRow, ImportError};
 
 pub use self::report::{Format, ImportReport};
 

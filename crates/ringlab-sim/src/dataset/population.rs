@@ -12,10 +12,10 @@ use crate::dataset::loading::builder;
 use crate::spec::{DatasetSpec, KeySource, Shape, SpecError};
 
 /// Requests per key in a uniform dataset.
-pub const REQUESTS_EACH: u64 = 100;
+pub(crate) const REQUESTS_EACH: u64 = 100;
 /// Requests for the top-ranked key in a Zipf dataset. Other keys get this divided by
 /// `rank^exponent`, rounded.
-pub const REQUESTS_ZIPF_FIRST: u64 = 1_000_000_000;
+pub(crate) const REQUESTS_ZIPF_FIRST: u64 = 1_000_000_000;
 
 /// Keys generated per step, which takes a few milliseconds.
 const KEYS_PER_STEP: u32 = 1 << 14;

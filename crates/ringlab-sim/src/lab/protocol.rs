@@ -21,22 +21,25 @@ mod test_report;
 mod user;
 mod wrong_read;
 
+pub(crate) use self::action::ACTIONS_MAX;
 pub use self::action::{
-    ACTIONS_MAX, Action, ActionKind, DELAY_MS_MAX, LabError, RATE_MAX, Skew, TimedAction, Workload,
+    Action, ActionKind, DELAY_MS_MAX, LabError, RATE_MAX, Skew, TimedAction, Workload,
 };
+pub(crate) use self::call::{CLIENT_BYTES_MAX, CLIENT_DELAY_MS_MAX, FAILURE_BYTES_MAX};
 pub use self::call::{
-    CLIENT_BYTES_MAX, CLIENT_DELAY_MS_MAX, Call, ClientFault, Disconnect, FAILURE_BYTES_MAX,
-    OPERATIONS_MAX, Operation, OperationError, OperationKind, OperationResult, Response, Sibling,
-    TestFailure, Transit,
+    Call, ClientFault, Disconnect, Operation, OperationError, OperationKind, OperationResult,
+    Response, Sibling, TestFailure, Transit,
 };
 pub use self::findings::Finding;
 pub use self::frame::{
     Blocker, BranchId, BranchInfo, ClusterHealth, FailedRequest, Frame, Impairments, KeyWindow,
     MessageKind, MessageSample, Ownership, PastChange, RequestSample, Seeking, SettingState,
 };
+#[cfg(test)]
+pub(super) use self::link::VIEW_BYTES_MAX;
 pub use self::link::{
     FILE_BYTES_MAX, FILE_EXTENSION, Fingerprint, KeyIdentity, Link, LinkError, TIME_MAX,
-    VIEW_BYTES_MAX, format_digest,
+    format_digest,
 };
 pub use self::mechanisms::{
     Belief, GossipLane, GossipTrace, KeyWrite, MerkleComparison, MerkleLevel, MerkleRepair, Ping,

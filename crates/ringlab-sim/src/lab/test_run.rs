@@ -19,7 +19,7 @@ use ringlab_core::time::Instant;
 use serde::Serialize;
 
 use self::chosen::Choices;
-pub use self::chosen::{ChosenClientFault, ChosenFault};
+pub(crate) use self::chosen::{ChosenClientFault, ChosenFault};
 use self::clients::Clients;
 pub use self::faults::FaultKind;
 use self::faults::FaultSchedule;

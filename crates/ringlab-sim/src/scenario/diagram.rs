@@ -16,7 +16,7 @@ use crate::world::cluster::Observed;
 
 /// A sequence diagram built from observations. Its `Display` output is Mermaid source.
 #[derive(Clone, Debug, Default)]
-pub struct Diagram {
+pub(crate) struct Diagram {
     /// When the first arrow was drawn.
     began: Option<Instant>,
     nodes: BTreeSet<NodeId>,
@@ -27,7 +27,7 @@ pub struct Diagram {
 
 impl Diagram {
     /// Adds an observation to the diagram. Background traffic, such as gossip, is omitted.
-    pub fn observe(&mut self, at: Instant, observation: &Observed) {
+    pub(crate) fn observe(&mut self, at: Instant, observation: &Observed) {
         match observation {
             Observed::Requested(to, id, request) => {
                 self.coordinators.insert(*id, *to);
@@ -53,7 +53,7 @@ impl Diagram {
     }
 
     /// Adds a note over `node`.
-    pub fn note(&mut self, node: NodeId, text: &str) {
+    pub(crate) fn note(&mut self, node: NodeId, text: &str) {
         let node = self.participant(node);
         self.lines.push(format!("Note over {node}: {text}"));
     }

@@ -15,7 +15,7 @@ use crate::world::cluster::Node;
 /// # Errors
 ///
 /// Fails if the cursor is invalid, or too few replicas can answer.
-pub fn list<'a>(
+pub(crate) fn list<'a>(
     mut listing: Listing,
     presentation: Presentation,
     layout: &Layout,

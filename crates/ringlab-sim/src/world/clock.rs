@@ -8,11 +8,11 @@ use ringlab_core::time::Instant;
 const MILLION: i64 = 1_000_000;
 /// The largest drift in either direction, in parts per million. Drift alone never stops or reverses
 /// a clock.
-pub const DRIFT_MAX: i32 = 500_000;
+pub(crate) const DRIFT_MAX: i32 = 500_000;
 
 /// A mapping from simulated time to a node's local time. The default is the identity.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Clock {
+pub(crate) struct Clock {
     /// The offset from simulated time at `since`, in microseconds.
     offset: i64,
     /// How much faster the clock runs, in parts per million.
@@ -33,7 +33,7 @@ pub struct Strobe {
 impl Clock {
     /// Returns the local time at the simulated time `now`.
     #[must_use]
-    pub fn read(&self, now: Instant) -> Instant {
+    pub(crate) fn read(&self, now: Instant) -> Instant {
         let strobe = self.strobe.map_or(0, |strobe| {
             let every = strobe.every.as_micros().max(1) as u64;
             let is_ahead = (now.0 / every) % 2 == 1;
@@ -45,7 +45,7 @@ impl Clock {
     /// Returns the simulated time at which the clock will reach `local`, assuming no further
     /// changes and ignoring any strobe.
     #[must_use]
-    pub fn to_simulated_time(&self, local: Instant) -> Instant {
+    pub(crate) fn to_simulated_time(&self, local: Instant) -> Instant {
         // From `since` onwards, the clock runs at (1 + drift) times the normal rate.
         let base = add_micros(self.since, self.offset);
         let remaining = local.0.saturating_sub(base.0);
@@ -56,20 +56,20 @@ impl Clock {
     }
 
     /// Moves the clock by a signed number of microseconds.
-    pub fn jump(&mut self, now: Instant, micros: i64) {
+    pub(crate) fn jump(&mut self, now: Instant, micros: i64) {
         self.offset = self.offset_at(now).saturating_add(micros);
         self.since = now;
     }
 
     /// Sets the drift from `now` onwards, clamped to [`DRIFT_MAX`] in either direction.
-    pub fn set_drift(&mut self, now: Instant, parts_per_million: i32) {
+    pub(crate) fn set_drift(&mut self, now: Instant, parts_per_million: i32) {
         self.offset = self.offset_at(now);
         self.since = now;
         self.drift = parts_per_million.clamp(-DRIFT_MAX, DRIFT_MAX);
     }
 
     /// Starts or stops strobing.
-    pub const fn set_strobe(&mut self, strobe: Option<Strobe>) {
+    pub(crate) const fn set_strobe(&mut self, strobe: Option<Strobe>) {
         self.strobe = strobe;
     }
 

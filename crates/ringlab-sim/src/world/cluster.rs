@@ -60,7 +60,7 @@ use self::pauses::Pauses;
 use self::preloaded::Preloaded;
 use self::timers::Timers;
 use self::wall_clocks::WallClocks;
-pub use clients::USERS;
+pub(crate) use clients::USERS;
 pub use observation::{Detail, Observed};
 
 /// A shared handle to a node's disk, which survives restarts of the node.

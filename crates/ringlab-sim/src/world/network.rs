@@ -11,7 +11,7 @@ use ringlab_core::time::Instant;
 
 use crate::world::random::SimRng;
 
-pub use degradation::Degradation;
+pub(crate) use degradation::Degradation;
 pub use fault::{Endpoint, LinkSelector, NetworkFault};
 
 #[cfg(test)]
@@ -68,7 +68,7 @@ struct Link {
 }
 
 /// The arrival times of the zero, one or two delivered copies of a message.
-pub type Arrivals = [Option<Instant>; 2];
+pub(crate) type Arrivals = [Option<Instant>; 2];
 
 impl NetworkOptions {
     /// A data centre: 250 to 750 us one way, one message in 200 delayed by 5 ms, 10 Gbit/s.

@@ -12,7 +12,7 @@ mod tests;
 
 /// A priority queue of events ordered by time.
 #[derive(Clone, Debug)]
-pub struct Schedule<E> {
+pub(crate) struct Schedule<E> {
     heap: BinaryHeap<Entry>,
     /// Payloads are large, so they are stored outside the heap, which moves its entries.
     events: Vec<Option<E>>,
@@ -22,7 +22,7 @@ pub struct Schedule<E> {
 
 /// A position in the schedule, ordered by time and then by insertion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Slot {
+pub(crate) struct Slot {
     /// The scheduled time.
     pub at: Instant,
     /// The insertion sequence number, which breaks ties.
@@ -38,14 +38,14 @@ struct Entry {
 
 impl<E> Schedule<E> {
     /// Reserves a position for an event that is stored elsewhere, such as a timer.
-    pub const fn reserve_slot(&mut self, at: Instant) -> Slot {
+    pub(crate) const fn reserve_slot(&mut self, at: Instant) -> Slot {
         let order = self.pushed;
         self.pushed += 1;
         Slot { at, order }
     }
 
     /// Schedules an event. O(log events).
-    pub fn push(&mut self, at: Instant, event: E) {
+    pub(crate) fn push(&mut self, at: Instant, event: E) {
         let slot = self.reserve_slot(at);
         let index = self.free.pop().unwrap_or_else(|| {
             self.events.push(None);
@@ -56,7 +56,7 @@ impl<E> Schedule<E> {
     }
 
     /// Removes and returns the next event if it is due by `until`. O(log events).
-    pub fn pop_until(&mut self, until: Instant) -> Option<(Instant, E)> {
+    pub(crate) fn pop_until(&mut self, until: Instant) -> Option<(Instant, E)> {
         if self.next()?.at > until {
             return None;
         }
@@ -67,7 +67,7 @@ impl<E> Schedule<E> {
     }
 
     /// Removes all matching events and returns their number. O(events).
-    pub fn remove_matching(&mut self, matches: impl Fn(&E) -> bool) -> usize {
+    pub(crate) fn remove_matching(&mut self, matches: impl Fn(&E) -> bool) -> usize {
         let before = self.heap.len();
         let (events, free) = (&mut self.events, &mut self.free);
         self.heap.retain(|entry| {
@@ -82,26 +82,20 @@ impl<E> Schedule<E> {
 
     /// Returns the position of the next event.
     #[must_use]
-    pub fn next(&self) -> Option<Slot> {
+    pub(crate) fn next(&self) -> Option<Slot> {
         self.heap.peek().map(|entry| entry.slot)
     }
 
     /// Iterates over the pending events and their times in arbitrary order.
-    pub fn events(&self) -> impl Iterator<Item = (Instant, &E)> {
+    pub(crate) fn events(&self) -> impl Iterator<Item = (Instant, &E)> {
         let entries = self.heap.iter();
         entries.filter_map(|entry| Some((entry.slot.at, self.events[entry.event].as_ref()?)))
     }
 
     /// Returns the number of pending events.
     #[must_use]
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.heap.len()
-    }
-
-    /// Returns whether no events are pending.
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.heap.is_empty()
     }
 }
 

@@ -46,7 +46,7 @@ const REQUESTS_MAX: usize = 4_096;
 /// The leg number at which retries stop, which keeps it within a `u8`.
 const LEGS_MAX: u8 = 200;
 /// The default response timeout. It exceeds the coordinator's default request deadline.
-pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(3);
+pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(3);
 /// Maximum number of attempts when coordinators respond with [`Refusal::NotInCluster`].
 const ATTEMPTS_MAX: u32 = 3;
 

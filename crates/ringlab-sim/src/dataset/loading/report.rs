@@ -19,7 +19,7 @@ pub struct ImportReport {
     pub duplicates: u64,
     /// Number of rejected rows.
     pub bad_rows: u64,
-    /// The first rejected rows, up to [`BAD_ROWS_KEPT_MAX`](super::BAD_ROWS_KEPT_MAX).
+    /// The first rejected rows, up to [`BAD_ROWS_KEPT_MAX`](ringlab_keyfile::internal::BAD_ROWS_KEPT_MAX).
     pub first_bad: Vec<BadRow>,
     /// The combined load of all distinct keys.
     pub total: Load,

@@ -72,7 +72,7 @@ pub struct PossibleDataLoss {
 }
 
 /// Maximum length of [`ChangeReport::links`].
-pub const LINKS_MAX: usize = 64;
+pub(crate) const LINKS_MAX: usize = 64;
 
 /// The node with the most requests, and its hottest keys.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -41,10 +41,10 @@ pub enum Inspection {
 }
 
 /// Maximum number of tokens in a node inspection.
-pub const TOKENS_SHOWN_MAX: usize = 4_096;
+pub(crate) const TOKENS_SHOWN_MAX: usize = 4_096;
 
 /// Maximum number of keys in an inspection.
-pub const KEYS_SHOWN_MAX: usize = 10;
+pub(crate) const KEYS_SHOWN_MAX: usize = 10;
 
 /// One key and its load.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

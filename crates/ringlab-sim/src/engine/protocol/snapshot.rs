@@ -20,10 +20,10 @@ use super::trace::Trace;
 use crate::spec::ClusterSpec;
 
 /// Above this many virtual nodes the ring is drawn in bins: an arc would be thinner than a pixel.
-pub const ARCS_MAX: usize = 2_500;
+pub(crate) const ARCS_MAX: usize = 2_500;
 
 /// Maximum number of undo steps.
-pub const UNDO_MAX: usize = 100;
+pub(crate) const UNDO_MAX: usize = 100;
 
 /// An engine's state at one instant. Sections that the caller already has are `None`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

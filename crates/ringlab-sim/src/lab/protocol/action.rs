@@ -16,7 +16,7 @@ pub const RATE_MAX: u32 = 10_000;
 /// Maximum injected delay, in milliseconds.
 pub const DELAY_MS_MAX: u32 = 2_000;
 /// Maximum number of actions in a branch.
-pub const ACTIONS_MAX: usize = 10_000;
+pub(crate) const ACTIONS_MAX: usize = 10_000;
 
 /// Something a user does to the cluster. Accepted actions are recorded and can be replayed.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -7,13 +7,13 @@ use super::LabError;
 use super::action::check_range;
 
 /// Maximum number of operations in a call.
-pub const OPERATIONS_MAX: usize = batch::OPERATIONS_MAX;
+pub(crate) const OPERATIONS_MAX: usize = batch::OPERATIONS_MAX;
 /// Maximum length of a client's name.
-pub const CLIENT_BYTES_MAX: usize = 64;
+pub(crate) const CLIENT_BYTES_MAX: usize = 64;
 /// Maximum delay of a client, in milliseconds: one day.
-pub const CLIENT_DELAY_MS_MAX: u32 = 86_400_000;
+pub(crate) const CLIENT_DELAY_MS_MAX: u32 = 86_400_000;
 /// Maximum length of [`TestFailure::message`].
-pub const FAILURE_BYTES_MAX: usize = 1_024;
+pub(crate) const FAILURE_BYTES_MAX: usize = 1_024;
 
 /// One round trip from an application to the server: a single operation or a batch.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

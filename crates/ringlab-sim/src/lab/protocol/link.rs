@@ -32,7 +32,7 @@ use crate::spec::{FRAGMENT_BYTES_MAX, FragmentError};
 /// The time at which a lab's clock stops: 30 days.
 pub const TIME_MAX: Instant = Instant(30 * 24 * 60 * 60 * 1_000_000);
 /// Maximum length of [`Link::view`].
-pub const VIEW_BYTES_MAX: usize = 512;
+pub(crate) const VIEW_BYTES_MAX: usize = 512;
 /// Maximum decompressed size, so that a small link cannot exhaust memory.
 const JSON_BYTES_MAX: usize = 4 << 20;
 /// The extension of a file that holds a run, without the dot.

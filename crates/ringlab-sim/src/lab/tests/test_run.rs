@@ -215,7 +215,11 @@ fn a_full_run_still_fits_in_a_file() {
 #[test]
 fn a_call_over_a_limit_is_refused() {
     let mut run = start_run(1, &[]);
-    for (client, operations) in [("ada", 0), ("ada", OPERATIONS_MAX + 1), ("", 1)] {
+    for (client, operations) in [
+        ("ada", 0),
+        ("ada", ringlab_core::internal::batch::OPERATIONS_MAX + 1),
+        ("", 1),
+    ] {
         let sent = run.send(client, vec![read(); operations]);
         assert!(matches!(sent, Err(LabError::OutOfRange { .. })));
     }

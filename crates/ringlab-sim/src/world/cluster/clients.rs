@@ -16,7 +16,7 @@ use crate::world::session::{Action, DEFAULT_TIMEOUT, Session};
 const TIMEOUT_FACTOR: u32 = 2;
 
 /// The number of simulated users, each with its own client.
-pub const USERS: usize = 2;
+pub(crate) const USERS: usize = 2;
 
 impl Cluster {
     /// Submits a request through a user's client. `user` must be below [`USERS`] and `number` must

@@ -49,5 +49,5 @@ fn pop_until_leaves_later_events() {
     let at = Instant(5);
     assert_eq!(schedule.next(), Some(Slot { at, order: 0 }));
     assert_eq!(schedule.pop_until(Instant(5)), Some((Instant(5), "five")));
-    assert!(schedule.is_empty());
+    assert_eq!(schedule.len(), 0);
 }

@@ -2,6 +2,7 @@
 
 use proptest::prelude::*;
 use ringlab_core::internal::property::{holds, is_broken};
+use ringlab_keyfile::internal::GZIP_SLICE_BYTES;
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 

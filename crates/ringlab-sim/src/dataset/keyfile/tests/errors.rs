@@ -4,8 +4,8 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
-use crate::dataset::loading::BAD_ROWS_KEPT_MAX;
 use crate::spec::KEYS_MAX;
+use ringlab_keyfile::internal::BAD_ROWS_KEPT_MAX;
 
 /// Parses a good row followed by a bad one, and checks the reported reason.
 fn bad_row(good: &str, bad: &str, reason: &str) {
