@@ -39,6 +39,7 @@ pub struct Report {
     pub notes: Vec<String>,
     /// What a dump of Kafka records tells besides its keys. It is not serialized.
     #[serde(skip)]
+    #[doc(hidden)]
     pub dump: Dump,
     /// The number of a log's lines that record no request to a server.
     #[serde(skip)]

@@ -35,21 +35,22 @@ pub use self::bounded::BoundedLoads;
 pub use self::cassandra::{Cassandra, CassandraNode, CassandraStrategy, cassandra_token};
 pub use self::error::PlacementError;
 pub use self::jump::{Jump, jump_bucket};
-pub use self::maglev::{Maglev, TableSize};
-pub use self::modulo::Modulo;
-pub use self::multi_probe::{MultiProbe, ProbeCount};
+pub use self::maglev::{Maglev, MaglevTable, TableSize};
+pub use self::modulo::{Modulo, ModuloTable};
+pub use self::multi_probe::{MultiProbe, MultiProbeTable, ProbeCount};
 pub use self::nodes::WeightedNode;
 pub use self::partitions::Partitions;
-pub use self::rebuilt::Rebuilt;
-use self::rebuilt::Table;
+pub use self::rebuilt::{Rebuilt, Table};
 pub(crate) use self::redis::REDIS_SLOTS;
 pub use self::redis::{RedisCluster, RedisGroup, redis_slot};
 pub(crate) use self::registry::VIRTUAL_NODES;
-pub use self::rendezvous::Rendezvous;
-pub use self::system::{Compatible, System};
-use self::system::{Continuum, SystemTable};
+pub use self::rendezvous::{Rendezvous, RendezvousTable};
+use self::system::Continuum;
+pub use self::system::{Compatible, System, SystemTable};
 pub use self::topology::Topology;
 pub use self::virtual_nodes::VirtualNodes;
+#[doc(inline)]
+pub use ringlab_core::internal::sorted::SortedMap;
 
 /// Number of CRC lookup tables, and so of bytes processed per step. WebAssembly builds use one
 /// table to keep the module small.

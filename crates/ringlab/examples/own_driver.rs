@@ -62,7 +62,7 @@ impl Driver {
         let node = self.nodes.remove(&id).ok_or("the node is not running")?;
         self.inputs.retain(|&(to, _)| to != id);
         self.timers.retain(|&(owner, _), _| owner != id);
-        Ok(node.storage().engine().disk().clone())
+        Ok(node.disk().clone())
     }
 
     /// Starts all `requests` at once, and returns their results in the order in which they end.

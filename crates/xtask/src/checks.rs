@@ -55,6 +55,7 @@ pub(crate) fn tidy(checkout: &Checkout) -> Result<Tally, Failure> {
     }
     let mut tally = Tally::one(violations.is_empty());
     tally += rust_page::check_bundles(checkout)?;
+    tally += tidy::nameable::check(checkout)?;
     Ok(tally)
 }
 

@@ -3,6 +3,7 @@
 mod dashboard;
 mod layers;
 mod manifests;
+pub(crate) mod nameable;
 mod paths;
 mod pins;
 mod repository;

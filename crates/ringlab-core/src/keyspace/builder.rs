@@ -138,6 +138,7 @@ impl KeyspaceBuilder {
     /// # Ok::<(), ringlab::keyspace::KeyError>(())
     /// ```
     #[must_use]
+    #[doc(hidden)]
     pub fn sort(self) -> Sorting {
         Sorting::new(self.slots.into_buffer(), self.columns, self.total.keys)
     }

@@ -8,3 +8,5 @@ pub mod pair;
 pub(crate) mod quorum;
 pub mod settings;
 pub mod version;
+
+pub use self::quorum::{Fallback, QuorumConfig, QuorumConfigError};

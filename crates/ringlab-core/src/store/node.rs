@@ -56,7 +56,7 @@ use self::repair::Repair;
 pub(crate) use self::repair::RepairStatus;
 pub(crate) use self::space::DiskUsage;
 pub use self::startup::NodeResources;
-pub(crate) use self::startup::OpenError;
+pub use self::startup::OpenError;
 pub(crate) use crate::store::membership::ownership::held_ranges;
 
 /// One node of a cluster, as a deterministic state machine.

@@ -19,16 +19,18 @@ mod wire;
 
 pub(crate) use self::admin::{AdminCommand, AdminError};
 pub(crate) use self::effect::{AppendId, Effect, Record};
-pub(crate) use self::events::{
-    Event, ExchangeEnd, ExchangeRefusal, ExchangeStats, LOST_RANGES_REPORTED_MAX, NodeState, Phase,
-};
+pub(crate) use self::events::{Event, LOST_RANGES_REPORTED_MAX};
+pub use self::events::{ExchangeEnd, ExchangeRefusal, ExchangeStats, NodeState, Phase};
 pub(crate) use self::input::{Input, Random};
+pub use self::merkle::ScopeMismatch;
 pub(crate) use self::messages::{
     AntiEntropyMessage, MembershipMessage, Message, Probe, SettingsMessage, TombstoneGcMessage,
 };
 pub(crate) use self::messages::{Difference, ExchangeHeader, HintId, NewVersion, PeerMessage};
-pub(crate) use self::outcome::{Answer, Outcome, OutcomeSummary, Refusal};
+pub use self::outcome::OutcomeSummary;
+pub(crate) use self::outcome::{Answer, Outcome, Refusal};
+pub use self::request::RequestKind;
 pub(crate) use self::request::Round;
-pub(crate) use self::request::{Command, Options, Request, RequestId, RequestKind};
+pub(crate) use self::request::{Command, Options, Request, RequestId};
 pub(crate) use self::timer::Timer;
 pub(crate) use self::timer::TimerId;

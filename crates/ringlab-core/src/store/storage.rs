@@ -76,6 +76,7 @@ pub(crate) use tombstones::Tombstones;
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Clone, Debug, Default)]
+#[doc(hidden)]
 pub struct Storage<C = MemoryEngine> {
     preloaded: PreloadedRows,
     /// Stores the written records.

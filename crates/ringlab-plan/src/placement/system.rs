@@ -90,10 +90,13 @@ pub enum System {
 
 /// The lookup structure behind [`Compatible`].
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub enum SystemTable {
     /// A ring of points.
+    #[doc(hidden)]
     Points(Continuum),
     /// Envoy's Maglev table.
+    #[doc(hidden)]
     Table(EnvoyMaglevTable),
 }
 

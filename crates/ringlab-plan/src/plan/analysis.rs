@@ -275,6 +275,7 @@ impl<R> Analysis<R> {
     /// # Panics
     ///
     /// May panic if called after [`step`](Self::step).
+    #[doc(hidden)]
     pub fn add_dump(&mut self, dump: &Dump) -> Result<(), KeyError> {
         self.count_batch();
         let Context { input, caveats, .. } = &mut self.context;

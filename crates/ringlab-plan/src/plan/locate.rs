@@ -135,6 +135,7 @@ impl Locator {
 
     /// Adds what a dump of Kafka records tells besides its keys. Returns `true` if it has an empty
     /// key, which is then counted, and should be listed too.
+    #[doc(hidden)]
     pub fn add_dump(&mut self, dump: &Dump) -> bool {
         let empty = self.caveats.add_dump(dump);
         if empty > 0 {

@@ -21,14 +21,15 @@ use std::time::Duration;
 use crate::ring::{Replication, Spread};
 use crate::store::model::quorum::QuorumConfig;
 
-pub use anti_entropy::AntiEntropy;
+pub use anti_entropy::{AntiEntropy, AntiEntropySettingsError};
 pub(crate) use anti_entropy::{
     BUCKETS, BUCKETS_MAX, BucketCount, EXCHANGE_INTERVAL, EXCHANGE_INTERVAL_MAX,
     EXCHANGE_INTERVAL_MIN,
 };
 pub(crate) use bytes::DecodeError;
+pub(crate) use change::Epoch;
 pub use change::SettingsChange;
-pub(crate) use change::{Epoch, VersionedSettings};
+pub use change::VersionedSettings;
 pub use error::SettingError;
 pub use gossip::GossipSettings;
 pub use hints::HintSettings;

@@ -28,8 +28,8 @@ use std::sync::Arc;
 use crate::store::model::pair::Value;
 
 pub use self::context::ClusterId;
-pub(crate) use self::context::ContextError;
-pub(crate) use self::fencing::FencingToken;
+pub use self::context::ContextError;
+pub use self::fencing::FencingToken;
 pub(crate) use self::fencing::{Fencing, Seal};
 pub(crate) use self::vector::HINT_SINCE_MIN;
 pub use self::vector::{Actor, Dot, VersionVector};

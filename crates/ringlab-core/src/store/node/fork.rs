@@ -15,6 +15,7 @@ impl<D: Disk> Node<D> {
     ///
     /// Fails if the records in `ranges` cannot be read. The rows are removed anyway, but
     /// [`load`](Self::load) may still count them.
+    #[doc(hidden)]
     pub fn destroy_preloaded(&mut self, ranges: &RangeSet) -> Result<(), LsmError> {
         self.replica.storage_mut().destroy_preloaded(ranges)
     }

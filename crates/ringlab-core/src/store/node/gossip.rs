@@ -12,6 +12,7 @@ impl<D: Disk> Node<D> {
     /// Returns a peer's health according to the local failure detector. Health never affects
     /// ownership.
     #[must_use]
+    #[doc(hidden)]
     pub fn health(&self, node: NodeId) -> Health {
         self.gossip.health(node)
     }

@@ -79,6 +79,7 @@ impl<D: Disk> Node<D> {
     /// Returns what recoveries and removals may have lost, until an operator
     /// [accepts it](crate::store::AdminCommand::AcceptDataLoss).
     #[must_use]
+    #[doc(hidden)]
     pub const fn possible_loss(&self) -> Option<&PossibleLoss> {
         self.recovery.possible_loss()
     }

@@ -85,6 +85,7 @@ impl Repair {
 impl<D: Disk> Node<D> {
     /// Returns the progress of repair.
     #[must_use]
+    #[doc(hidden)]
     pub fn repair_status(&self) -> RepairStatus {
         let repair = &self.repair;
         let peers = repair.peers.iter();

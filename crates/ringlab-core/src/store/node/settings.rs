@@ -31,6 +31,7 @@ impl<D: Disk> Node<D> {
 
     /// Returns the epoch of the current settings.
     #[must_use]
+    #[doc(hidden)]
     pub const fn epoch(&self) -> Epoch {
         self.epoch
     }

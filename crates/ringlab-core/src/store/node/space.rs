@@ -25,6 +25,7 @@ impl<D: Disk> Node<D> {
     /// # Errors
     ///
     /// Fails if the disk's files cannot be listed.
+    #[doc(hidden)]
     pub fn disk_usage(&self) -> Result<DiskUsage, DiskError> {
         let engine = self.storage().engine();
         let disk = engine.disk();

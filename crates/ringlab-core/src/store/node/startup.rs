@@ -53,6 +53,7 @@ pub struct NodeResources<D> {
     /// The disk that holds the journal and the storage engine's files.
     pub disk: D,
     /// Storage engine options. The cluster settings override the memtable, log and filter options.
+    #[doc(hidden)]
     pub store: LsmSettings,
     /// The preloaded dataset, if any. The disk records only which of its ranges the node holds.
     pub keyspace: Option<Arc<Keyspace>>,
@@ -64,13 +65,21 @@ pub enum OpenError {
     /// The journal cannot be read or written, or the disk was refused (see [`StartError`]). If the
     /// journal is corrupt, wipe the disk and replace the node.
     #[error("{0}")]
-    Journal(#[from] JournalError),
+    Journal(
+        #[doc(hidden)]
+        #[from]
+        JournalError,
+    ),
     /// The settings are invalid.
     #[error("{0}")]
     Settings(#[from] SettingError),
     /// The storage engine failed.
     #[error("{0}")]
-    Store(#[from] LsmError),
+    Store(
+        #[doc(hidden)]
+        #[from]
+        LsmError,
+    ),
     /// The membership change recorded in the journal is invalid.
     #[error("cannot recover the membership change in the journal: {0}")]
     Change(#[from] ChangeError),

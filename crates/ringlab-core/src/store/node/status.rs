@@ -62,8 +62,15 @@ impl<D: Disk> Node<D> {
         self.replica.can_read() && !self.replica.is_storage_healthy()
     }
 
+    /// Returns the disk on which this node keeps its data.
+    #[must_use]
+    pub const fn disk(&self) -> &D {
+        self.storage().engine().disk()
+    }
+
     /// Returns this node's local storage.
     #[must_use]
+    #[doc(hidden)]
     pub const fn storage(&self) -> &Storage<Lsm<D>> {
         self.replica.storage()
     }
@@ -105,6 +112,7 @@ impl<D: Disk> Node<D> {
     /// Builds the Merkle tree that anti-entropy would compare with `peer`, by reading every record
     /// that the two share. Returns `None` if this node has no layout or a read fails.
     #[must_use]
+    #[doc(hidden)]
     pub fn merkle_tree(&self, peer: NodeId) -> Option<Tree> {
         let (version, placement) = self.layout()?.last_settled();
         let ranges = shared_ranges(placement, self.id, peer);

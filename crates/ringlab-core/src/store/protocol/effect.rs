@@ -39,6 +39,7 @@ pub enum Effect {
     /// Cancel a timer if it is pending.
     CancelTimer(Timer),
     /// Reports a log append that is not yet durable. Requires no action.
+    #[doc(hidden)]
     Append {
         /// A strictly increasing ID.
         id: AppendId,
@@ -49,6 +50,7 @@ pub enum Effect {
     /// all writes made before it is delivered.
     Sync,
     /// Reports that all appends up to and including this one are durable. Requires no action.
+    #[doc(hidden)]
     Stored(AppendId),
     /// Reports an event for dashboards, checkers and traces. Requires no action.
     Observe(Event),

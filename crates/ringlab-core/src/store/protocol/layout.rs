@@ -70,9 +70,10 @@ use crate::ring::{NodeId, Ring};
 use crate::sorted::SortedSet;
 use crate::store::model::quorum::QuorumConfig;
 
+pub use self::change::ChangeError;
+pub(crate) use self::change::PossibleDataLoss;
 pub use self::change::{Change, MembershipChange};
-pub(crate) use self::change::{ChangeError, PossibleDataLoss};
-pub(crate) use self::placement::Placement;
+pub use self::placement::Placement;
 pub use self::progress::Step;
 pub(crate) use self::progress::{Lead, Stage};
 
@@ -180,6 +181,7 @@ impl Layout {
 
     /// Returns the current stage. A settled layout is at `Released`.
     #[must_use]
+    #[doc(hidden)]
     pub fn stage(&self) -> Stage {
         match &self.active {
             Some(ActiveChange { change, step, .. }) => Stage {
@@ -201,12 +203,14 @@ impl Layout {
 
     /// Returns the leadership of the change in progress, if any.
     #[must_use]
+    #[doc(hidden)]
     pub fn lead(&self) -> Option<&Lead> {
         self.active.as_ref().map(|active| &active.lead)
     }
 
     /// Adopts `lead` if it outranks the current leadership, or has the same rank and declares
     /// additional nodes lost. Returns whether it was adopted.
+    #[doc(hidden)]
     pub fn follow(&mut self, lead: &Lead) -> bool {
         let Some(active) = &mut self.active else {
             return false;

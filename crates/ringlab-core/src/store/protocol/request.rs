@@ -113,6 +113,7 @@ impl Request {
 
     /// Overrides cluster settings for this request.
     #[must_use]
+    #[doc(hidden)]
     pub const fn with_options(mut self, options: Options) -> Self {
         self.options = options;
         self
@@ -120,12 +121,14 @@ impl Request {
 
     /// Returns the operation, with its key, value and context.
     #[must_use]
+    #[doc(hidden)]
     pub const fn command(&self) -> &Command {
         &self.command
     }
 
     /// Returns the request's overrides of the cluster's settings.
     #[must_use]
+    #[doc(hidden)]
     pub const fn options(&self) -> Options {
         self.options
     }

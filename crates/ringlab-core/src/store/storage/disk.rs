@@ -115,6 +115,7 @@ pub trait Disk {
     /// # Errors
     ///
     /// Returns the task if there is no such thread, which is the default. The caller then does the work.
+    #[doc(hidden)]
     fn start_task(&mut self, task: Box<Task>) -> Result<(), Box<Task>> {
         Err(task)
     }
@@ -126,6 +127,7 @@ pub trait Disk {
 
     /// Waits for the flush or compaction work passed to [`start_task`](Self::start_task), and returns
     /// that task with its result. Returns `None` if no task was started.
+    #[doc(hidden)]
     fn finish_task(&mut self) -> Option<Box<Task>> {
         None
     }

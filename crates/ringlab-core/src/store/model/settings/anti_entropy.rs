@@ -102,6 +102,7 @@ impl AntiEntropy {
 
     /// Returns the bucket count. More buckets locate a difference more precisely.
     #[must_use]
+    #[doc(hidden)]
     pub const fn buckets(self) -> BucketCount {
         self.buckets
     }

@@ -44,6 +44,7 @@ impl VersionedSettings {
     ///
     /// Returns a [`DecodeError`] if the input is malformed, has trailing bytes or contains invalid
     /// settings.
+    #[doc(hidden)]
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let reader = &mut Reader::new(bytes);
         let epoch = Epoch {

@@ -27,6 +27,7 @@ pub struct Epoch {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct VersionedSettings {
     /// The version of the settings.
+    #[doc(hidden)]
     pub epoch: Epoch,
     /// The values at that version.
     pub settings: Settings,

@@ -69,6 +69,7 @@ impl Setting {
 
     /// Returns the unit of the value.
     #[must_use]
+    #[doc(hidden)]
     pub const fn unit(self) -> Unit {
         DEFINITIONS[self as usize].unit
     }

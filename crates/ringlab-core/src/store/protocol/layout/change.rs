@@ -124,14 +124,19 @@ pub struct Change {
     /// The participants, sorted by id: the nodes of both rings, except those in `lost`.
     pub nodes: Arc<[NodeId]>,
     /// Nodes of the old ring that are declared lost.
+    #[doc(hidden)]
     pub lost: SortedSet<NodeId>,
     /// The ranges to copy, by source and then by target.
+    #[doc(hidden)]
     pub copies: SortedMap<NodeId, SortedMap<NodeId, RangeSet>>,
     /// The ranges that each node starts to own.
+    #[doc(hidden)]
     pub gains: SortedMap<NodeId, RangeSet>,
     /// The ranges that each node stops owning.
+    #[doc(hidden)]
     pub drops: SortedMap<NodeId, RangeSet>,
     /// Nodes that receive ranges.
+    #[doc(hidden)]
     pub targets: SortedSet<NodeId>,
     /// The operator's request in normalized form. Applying it to `before` yields `after`.
     pub wanted: MembershipChange,
@@ -260,6 +265,7 @@ impl Change {
     /// Returns the ranges that may lose data with the lost nodes. O(virtual nodes) if there are
     /// any.
     #[must_use]
+    #[doc(hidden)]
     pub fn possible_data_loss(&self) -> PossibleDataLoss {
         if self.lost.is_empty() {
             return PossibleDataLoss::default();
