@@ -7,7 +7,7 @@ import { Course, expect, test } from './support/course.mjs';
 import { expectAccessible } from './support/test.mjs';
 
 const RELEASED = readFileSync(
-  new URL('../../crates/ringlab-compat/fixtures/link-challenges/links.txt', import.meta.url),
+  new URL('../../crates/dev/ringlab-compat/fixtures/link-challenges/links.txt', import.meta.url),
   'utf8',
 )
   .trim()

@@ -10,7 +10,7 @@ import { expectAccessible } from './support/test.mjs';
 
 /** What the page of 1.1.0 stored for a student who had solved a challenge, and was at step 2 of chapter 7. */
 const RELEASED_STORAGE = JSON.parse(
-  readFileSync(new URL('../../crates/ringlab-compat/fixtures/1.1.0/local-storage.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('../../crates/dev/ringlab-compat/fixtures/1.1.0/local-storage.json', import.meta.url), 'utf8'),
 );
 
 const boxes = (locator) =>

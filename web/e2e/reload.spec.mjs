@@ -189,7 +189,7 @@ test('a paused link that records no step shows its request finished', LONG, asyn
   await expect(page.locator('.key-result')).toContainText('Stored');
 });
 
-const SAVED = new URL('../../crates/ringlab-compat/fixtures/session-v1.json', import.meta.url);
+const SAVED = new URL('../../crates/dev/ringlab-compat/fixtures/session-v1.json', import.meta.url);
 
 /** Makes the separate items of releases up to 2.0.0 from the parts of a session. */
 const asOlderItems = (parts, fragment) => ({

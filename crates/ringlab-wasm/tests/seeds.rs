@@ -8,7 +8,7 @@ use wasm_bindgen_test::wasm_bindgen_test;
 /// `RINGLAB_SEEDS=1000 cargo xtask seeds` checks every recorded history.
 #[wasm_bindgen_test]
 fn seeds_match_their_recordings() {
-    let digests = include_str!("../../ringlab-campaign/data/histories.txt");
+    let digests = include_str!("../../dev/ringlab-campaign/data/histories.txt");
     let seeds = option_env!("RINGLAB_SEEDS").unwrap_or("20");
     let seeds = seeds.parse().expect("RINGLAB_SEEDS must be a number");
     for (seed, digest) in (0..seeds).zip(digests.lines()) {

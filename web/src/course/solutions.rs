@@ -147,14 +147,14 @@ mod tests {
     #[test]
     fn the_solutions_that_1_1_0_stored_are_handed_in_as_it_copied_them() {
         let storage: serde_json::Value = serde_json::from_str(include_str!(
-            "../../../crates/ringlab-compat/fixtures/1.1.0/local-storage.json"
+            "../../../crates/dev/ringlab-compat/fixtures/1.1.0/local-storage.json"
         ))
         .unwrap();
         let solutions = Solutions::parse(storage[SOLUTIONS_KEY].as_str().unwrap());
         let page = "http://127.0.0.1:22001/some/where/ringlab/#";
         assert_eq!(
             solutions.to_hand_in("Zoë Li", page).concat(),
-            include_str!("../../../crates/ringlab-compat/fixtures/1.1.0/solutions.txt")
+            include_str!("../../../crates/dev/ringlab-compat/fixtures/1.1.0/solutions.txt")
         );
     }
 

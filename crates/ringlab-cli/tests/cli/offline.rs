@@ -134,7 +134,7 @@ fn it_reads_every_released_format() {
         let processes = [1, 2, 3].map(|id| release.join(format!("processes/{id}")));
         assert_eq!(sorted(&read(&processes)), expected);
     }
-    let first_format = read(&["../ringlab-compat/fixtures/1719b52".into()]);
+    let first_format = read(&["../dev/ringlab-compat/fixtures/1719b52".into()]);
     assert!(records(&first_format).len() > 1, "{first_format}");
 }
 

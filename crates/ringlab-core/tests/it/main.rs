@@ -1,6 +1,6 @@
 //! Model checking of the core, its driver interface and its determinism lints.
 //!
-//! Tests that run a cluster under faults are in `crates/ringlab-campaign/tests/it`.
+//! Tests that run a cluster under faults are in `crates/dev/ringlab-campaign/tests/it`.
 
 mod determinism_lints;
 #[cfg(not(target_arch = "wasm32"))]

@@ -131,7 +131,7 @@ fn removing_the_only_copy_needs_force() {
 /// Returns a stopped server on released node directories, which are in the middle of a reweight.
 fn interrupted_change() -> TestServer {
     let server = TestServer::stopped(3);
-    let fixture = Path::new("../ringlab-compat/fixtures/1719b52");
+    let fixture = Path::new("../dev/ringlab-compat/fixtures/1719b52");
     replace_files(&server.config.data, &read_files(fixture));
     server
 }

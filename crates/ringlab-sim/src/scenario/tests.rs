@@ -55,7 +55,7 @@ const SCENARIOS: &[(&str, &str)] = scenarios![
 ];
 
 /// The test guide, which lists what each scenario covers.
-const DOCUMENT: &str = include_str!("../../../xtask/README.md");
+const DOCUMENT: &str = include_str!("../../../dev/xtask/README.md");
 
 #[test]
 #[cfg_attr(not(target_family = "wasm"), ignore = "slow")]

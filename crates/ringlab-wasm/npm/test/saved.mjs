@@ -9,7 +9,7 @@ import { root } from '../paths.mjs';
 import { onPage } from './browser.mjs';
 import { check } from './harness.mjs';
 
-const FIXTURES = join(root, 'crates/ringlab-compat/fixtures');
+const FIXTURES = join(root, 'crates/dev/ringlab-compat/fixtures');
 /** The first is as releases 0.6.0 and 0.7.0 write it. In the second, the records have their versions. */
 const [UNVERSIONED, FIXTURE] = ['indexeddb-v1.json', 'indexeddb-v1-versions.json'].map((name) => join(FIXTURES, name));
 /** Since 0.9.0, the metadata says when the store was last emptied. */

@@ -10,7 +10,7 @@ import { Client } from '../../src/client/client.mjs';
 import { TIMEOUT_MS, isTransient } from '../../src/client/sender.mjs';
 import { unusedUrl } from './servers.mjs';
 
-const CASES = JSON.parse(readFileSync(join(root, 'crates/ringlab-contract/cases.json'), 'utf8'));
+const CASES = JSON.parse(readFileSync(join(root, 'crates/dev/ringlab-contract/cases.json'), 'utf8'));
 const { limits } = CASES;
 
 const range = (length) => Array.from({ length }, (_, index) => index);

@@ -459,11 +459,13 @@ fn a_class_is_marked_whatever_it_hands_in() {
 fn released_solutions_still_solve_their_challenges() {
     for (links, count) in [
         (
-            include_str!("../../../../../crates/ringlab-compat/fixtures/link-challenges/links.txt"),
+            include_str!(
+                "../../../../../crates/dev/ringlab-compat/fixtures/link-challenges/links.txt"
+            ),
             6,
         ),
         (
-            include_str!("../../../../../crates/ringlab-compat/fixtures/link-course/links.txt"),
+            include_str!("../../../../../crates/dev/ringlab-compat/fixtures/link-course/links.txt"),
             Chapter::ALL.len(),
         ),
     ] {
@@ -478,7 +480,7 @@ fn released_solutions_still_solve_their_challenges() {
 #[test]
 fn what_a_student_copied_in_1_1_0_keeps_its_verdict() {
     let marks = mark(include_str!(
-        "../../../../../crates/ringlab-compat/fixtures/1.1.0/solutions.txt"
+        "../../../../../crates/dev/ringlab-compat/fixtures/1.1.0/solutions.txt"
     ));
     let [mark] = &marks[..] else {
         panic!("{marks:?}");

@@ -119,7 +119,7 @@ fn an_invalid_topology_is_not_shared() {
 #[test]
 fn the_second_format_still_opens() {
     let fragment =
-        include_str!("../../../../../../crates/ringlab-compat/fixtures/link-plan2/link.txt");
+        include_str!("../../../../../../crates/dev/ringlab-compat/fixtures/link-plan2/link.txt");
     let Inputs {
         config, changes, ..
     } = decode(fragment.trim()).unwrap().0.unwrap().inputs;
@@ -143,7 +143,7 @@ fn damaged_links_are_refused() {
 #[test]
 fn the_first_format_still_opens() {
     let fragment =
-        include_str!("../../../../../../crates/ringlab-compat/fixtures/link-plan1/link.txt");
+        include_str!("../../../../../../crates/dev/ringlab-compat/fixtures/link-plan1/link.txt");
     let (plan, run) = decode(fragment.trim()).unwrap();
     let SharedPlan { inputs, tab } = plan.unwrap();
     assert!(inputs.config.text.contains("- 10.0.0.6:11211:1 cache6"));
@@ -164,7 +164,7 @@ fn the_first_format_still_opens() {
 #[test]
 fn the_third_format_still_opens() {
     let fragment =
-        include_str!("../../../../../../crates/ringlab-compat/fixtures/link-plan3/link.txt");
+        include_str!("../../../../../../crates/dev/ringlab-compat/fixtures/link-plan3/link.txt");
     let plan = decode(fragment.trim()).unwrap().0.unwrap();
     let Inputs {
         config, changes, ..
