@@ -45,7 +45,7 @@ impl Clock {
     /// Returns the simulated time at which the clock will reach `local`, assuming no further
     /// changes and ignoring any strobe.
     #[must_use]
-    pub(crate) fn to_simulated_time(&self, local: Instant) -> Instant {
+    pub(crate) fn to_simulated_time(self, local: Instant) -> Instant {
         // From `since` onwards, the clock runs at (1 + drift) times the normal rate.
         let base = add_micros(self.since, self.offset);
         let remaining = local.0.saturating_sub(base.0);
