@@ -151,8 +151,20 @@ test('a dropped sheet joins the links to mark, which a reload keeps', { tag: '@l
   const links = cluster.role('textbox', 'Links to mark');
   await cluster.open('#learn');
   await links.fill('Ada\tabsent');
-  await new Plan(page).drop(links, 'Ben\tabsent');
+  await new Plan(page).drop(cluster.role('button', 'Mark links'), 'Ben\tabsent');
   await expect(links).toHaveValue('Ada\tabsent\nBen\tabsent');
   await cluster.reload();
   await expect(links).toHaveValue('Ada\tabsent\nBen\tabsent');
+});
+
+test('a reload keeps the marks, and how the teacher reads the rows', { tag: '@long' }, async ({ cluster }) => {
+  await cluster.open('#learn');
+  await cluster.role('textbox', 'Links to mark').fill('1\tAda\tabsent\n2\tBen\tabsent');
+  await cluster.click('Mark links');
+  await cluster.role('checkbox', 'Column 2').check();
+  await cluster.choose('The first row is', 'A student');
+  const totals = cluster.role('table', 'Totals');
+  await expect(totals).toContainText('Ada0Ben0');
+  await cluster.reload();
+  await expect(totals).toContainText('Ada0Ben0');
 });

@@ -26,6 +26,8 @@ use crate::wire::marking::{LINKS_MAX, Mark, Marking as Reply, MarkingChannel};
 
 /// The part of the session with the pasted text.
 const PASTED: &str = "homework";
+/// The part with the teacher's [`Layout`], while the text has marks. Those are computed again.
+const MARKED: &str = "homework-layout";
 /// The columns that follow those of the pasted rows.
 const HEADINGS: [&str; 6] = [
     "Name in the link",
@@ -48,7 +50,7 @@ struct Sheet {
 }
 
 enum Update {
-    Start(u32),
+    Start(u32, Layout),
     Stop,
     Header(Option<bool>),
     Columns(Option<Vec<usize>>),
@@ -61,9 +63,10 @@ impl Reducible for Sheet {
     fn reduce(mut self: Rc<Self>, update: Update) -> Rc<Self> {
         let sheet = Rc::make_mut(&mut self);
         match update {
-            Update::Start(id) => {
+            Update::Start(id, layout) => {
                 *sheet = Self {
                     id,
+                    layout,
                     is_running: true,
                     ..Self::default()
                 }
@@ -102,19 +105,26 @@ pub(super) fn Marking() -> Html {
     let worker = use_channel::<MarkingChannel>(move |(id, reply)| {
         updates.dispatch(Update::Reply(id, reply))
     });
-    let ask = |starts: bool| {
-        let (sheet, worker, links) = (sheet.clone(), worker.clone(), links.clone());
-        move |_| {
+    // With a layout this starts the marking, and without one it stops it.
+    let ask = {
+        let (sheet, links) = (sheet.clone(), links.clone());
+        Callback::from(move |layout: Option<Layout>| {
             let id = sheet.id + 1;
-            let text = links.cast::<HtmlTextAreaElement>().filter(|_| starts);
-            sheet.dispatch(if starts {
-                Update::Start(id)
-            } else {
-                Update::Stop
-            });
+            let text = layout.as_ref().and(links.cast::<HtmlTextAreaElement>());
+            sheet.dispatch(layout.map_or(Update::Stop, |layout| Update::Start(id, layout)));
             worker.send(&(id, text.map(|area| area.value())));
-        }
+        })
     };
+    let resume = ask.clone();
+    use_effect_with((), move |()| {
+        if let Some(layout @ Some(_)) = session::get_value(MARKED) {
+            resume.emit(layout);
+        }
+    });
+    if sheet.id > 0 {
+        let is_stopped = !sheet.is_running && sheet.rows.len() < sheet.expected;
+        session::set_value(MARKED, &(!is_stopped).then_some(&sheet.layout));
+    }
     let is_done = !sheet.is_running && !sheet.rows.is_empty();
     // Whose name a link has depends on the whole class.
     let layout = is_done.then(|| sheet.layout.settled(&sheet.rows));
@@ -135,15 +145,15 @@ pub(super) fn Marking() -> Html {
     let columns = Rc::new(pasted_columns(rows));
     let owner = |index: usize| totals.and_then(|it| it.owners[index]);
     html! {
-        <Card title="Mark homework">
+        <div {ondrop}><Card title="Mark homework">
             <p class="muted">
                 { format!("A student types their name into a challenge, which gives them a variant of their own, and hands in what Copy my solutions gives. Paste up to {LINKS_MAX} links here. Each is replayed and judged in this browser. Beside a student’s name or number, a link counts only if it has that too.") }
             </p>
-            <textarea ref={&links} class="input pasted" rows="5" spellcheck="false" aria-label="Links to mark" {oninput} {ondrop}
+            <textarea ref={&links} class="input pasted" rows="5" spellcheck="false" aria-label="Links to mark" {oninput}
                 placeholder="Links, or rows from a spreadsheet or a CSV file. The other columns are kept." />
             <div class="row">
-                <button class="button" onclick={ask(true)}>{ "Mark links" }</button>
-                <button class="button" aria-disabled={(!sheet.is_running).to_string()} onclick={ask(false)}>{ "Stop" }</button>
+                <button class="button" onclick={ask.reform(|_| Some(Layout::default()))}>{ "Mark links" }</button>
+                <button class="button" aria-disabled={(!sheet.is_running).to_string()} onclick={ask.reform(|_| None)}>{ "Stop" }</button>
                 <button class="button" aria-disabled={totals.is_none().to_string()} onclick={save}>{ "Download CSV" }</button>
                 <span role="status">{ tally(&sheet, rows, totals) }</span>
                 if sheet.is_running {
@@ -159,7 +169,7 @@ pub(super) fn Marking() -> Html {
                     <tbody>{ for rows.iter().enumerate().map(|(index, mark)| html! { <Row key={index} {mark} owner={owner(index)} columns={&columns} /> }) }</tbody>
                 </Table>
             }
-        </Card>
+        </Card></div>
     }
 }
 

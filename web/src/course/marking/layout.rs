@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use serde::{Deserialize, Serialize};
 use yew::prelude::*;
 
 use super::roster::{Signature, Student, own_text};
@@ -12,7 +13,7 @@ use crate::wire::marking::Mark;
 const ROWS_SHOWN: usize = 3;
 
 /// The teacher's answers. `None` is an open question.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Layout {
     pub has_header: Option<bool>,
     /// No columns means that the names in the links count.
