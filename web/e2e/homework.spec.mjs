@@ -4,6 +4,7 @@ import { ADDRESS } from './support/address.mjs';
 import { Cluster } from './support/cluster.mjs';
 import { Course, expect, test } from './support/course.mjs';
 import { Plan } from './support/plan.mjs';
+import { runLink } from './support/run-link.mjs';
 
 const NAME = 'ศรีสุดา วงศ์สวัสดิ์ชัยมงคล';
 const THREE = ['node1', 'node2', 'node3'];
@@ -159,7 +160,7 @@ test('a dropped sheet joins the links to mark, which a reload keeps', { tag: '@l
 
 test('a reload keeps the marks, and how the teacher reads the rows', { tag: '@long' }, async ({ cluster }) => {
   await cluster.open('#learn');
-  await cluster.role('textbox', 'Links to mark').fill('1\tAda\tabsent\n2\tBen\tabsent');
+  await cluster.role('textbox', 'Links to mark').fill(`1\tAda\tabsent\n2\tBen\t${ADDRESS}${runLink({ keys: 20 })}`);
   await cluster.click('Mark links');
   await cluster.role('checkbox', 'Column 2').check();
   await cluster.choose('The first row is', 'A student');

@@ -109,6 +109,17 @@ for (const [start, fragment] of Object.entries(STARTS)) {
   });
 }
 
+test('a reload keeps the last action if the address is rewritten meanwhile', CI, async ({ cluster, page }) => {
+  await cluster.open({ rate: 20, seconds: 4, actions: [crash(3, 3)] });
+  const opened = page.url();
+  await cluster.click('Crash node-5');
+  await expect(cluster.summary).toContainText('2 of 8 nodes are down');
+  // Chromium then loads the address from before the rewrite, without the entry's state.
+  await page.addInitScript((lagging) => history.replaceState(null, '', lagging), opened);
+  await cluster.reload();
+  await expect(cluster.summary).toContainText('2 of 8 nodes are down');
+});
+
 test('the branches and the overlay outlast a lesson, a reload and Back', CI, async ({ cluster, page }) => {
   const overlay = cluster.role('combobox', 'Overlay on the charts');
   await cluster.open({ rate: 20, seconds: 4, actions: [crash(3, 3)] });

@@ -6,6 +6,7 @@
   /** The parts that outlast a visit to another page. The others describe the screen of one history entry. */
   const LASTING = ['runs', 'keys', 'plan', 'plan-prefix'];
   const currentEntry = () => String(history.state).split(' ')[0];
+  const isReload = () => performance.getEntriesByType('navigation').some((it) => 'type' in it && it.type === 'reload');
 
   /** Removes the separate items that releases up to 2.0.0 kept, and returns them as parts. */
   const takeOlderItems = () => {
@@ -33,7 +34,7 @@
   let storage;
 
   const save = () => {
-    const kept = Object.entries({ ...parts, entry: currentEntry() });
+    const kept = Object.entries({ ...parts, entry: currentEntry(), state: history.state ?? undefined });
     const count = kept.length;
     // If there is no room, the largest parts are left out first.
     for (kept.sort(([, one = ''], [, other = '']) => one.length - other.length); kept.length > 0; kept.pop()) {
@@ -51,8 +52,12 @@
     storage = sessionStorage;
     const text = storage.getItem(ITEM);
     parts = text ? JSON.parse(text) : takeOlderItems();
-    if (!text) save();
-    if (parts.entry !== currentEntry()) parts = Object.fromEntries(LASTING.map((name) => [name, parts[name]]));
+    // Chromium drops the history entry's state if the address is rewritten while a reload waits for the server.
+    if (history.state === null && parts.state && isReload()) history.replaceState(parts.state, '');
+    const isOtherEntry = parts.entry !== currentEntry();
+    if (isOtherEntry) parts = Object.fromEntries(LASTING.map((name) => [name, parts[name]]));
+    // Without this save, a reload before the app starts would give this entry the state of the previous one.
+    if (!text || isOtherEntry) save();
   } catch {
     // A frame may be denied storage. The parts then last as long as the page.
   }
