@@ -181,7 +181,7 @@ fn syntaxes(head: &[u8], lines: &[&str], options: &Options) -> Result<Vec<Syntax
     })
 }
 
-/// Returns the format of a table that has an evident header.
+/// Returns the syntax in which one of the first `lines` is clearly a row of column names, if there is one.
 fn with_header(lines: &[&str], options: &Options) -> Option<Syntax> {
     let index = |syntax| Some((header_index(lines, syntax, options)?, syntax));
     let first = DELIMITED

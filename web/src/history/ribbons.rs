@@ -22,7 +22,7 @@ pub(super) struct Ribbon {
 /// Where a ribbon meets a bar.
 #[derive(Debug)]
 pub(super) struct End {
-    /// The positions of the members whose part of the bar it meets.
+    /// The nodes whose part of the bar the ribbon touches, as indexes into that bar's list of members.
     pub members: Range<usize>,
     pub top: f64,
     pub height: f64,

@@ -24,7 +24,7 @@ const SCANS_MAX: usize = 4;
 /// How many times a page is read if ranges keep changing owners under it.
 const ATTEMPTS_MAX: u32 = 3;
 
-/// Reads the listings that pass through this process.
+/// Reads the pages of this process's listings and exports from the nodes, and limits how many run at once.
 pub(crate) struct Scans {
     nodes: Arc<Nodes>,
     slots: Limit,

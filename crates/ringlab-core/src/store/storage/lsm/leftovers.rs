@@ -41,7 +41,7 @@ pub(super) struct Leftovers {
     checks: Vec<TableCheck>,
 }
 
-/// What a step of a check has found out about a file.
+/// Whether a file that the manifest does not list may be deleted. Each file is checked in several steps.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Verdict {
     /// Part of the file has yet to be checked.

@@ -145,7 +145,8 @@ impl<D: Disk> Lsm<D> {
         Ok(Work::More)
     }
 
-    /// Hands the next slice of the current job to the disk's thread. Returns whether it took it.
+    /// Offers the next part of the current flush or compaction to the disk's background thread. Returns whether
+    /// that thread has started on it.
     fn start_task(&mut self, budget: u64) -> bool {
         let budget = budget.saturating_mul(BUDGET_FACTOR);
         // A job on a nearly full disk must be checked between small slices. A salvage changes the tables.

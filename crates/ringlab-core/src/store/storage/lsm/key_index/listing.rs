@@ -73,7 +73,7 @@ impl KeySource for Source<'_> {
     }
 }
 
-/// What a listing reads.
+/// Reads keys in byte order from the engine's memtables and key files, which it borrows for one listing.
 pub(in crate::store::storage::lsm) struct KeyReader<'a, D> {
     disk: &'a D,
     memtables: &'a Memtables,
