@@ -109,6 +109,13 @@ fn allow_replicas(primary: &Node, is_allowed: bool) {
     }
 }
 
+/// Waits until the gateway holds writes back because the primary has no replica. The status's count of
+/// replicas is refreshed separately, and can fall to 0 a second earlier.
+fn wait_until_writes_are_held(server: &TestServer) {
+    let refusals = || server.status()["write_refusals"].to_string();
+    server.wait_for(|| refusals().contains("its connected replicas number 1"));
+}
+
 fn replica_of(primary: &Node) -> Node {
     let replica = Node::start(&[]);
     replica.follow(primary);

@@ -7,7 +7,10 @@ use std::time::Duration;
 use ringlab_testkit::{Cluster, Node, free_port, wait_until};
 
 use super::relay::Relay;
-use super::{allow_replicas, begin, gateway, primary_and_replica, put_if, replica_of, volatile};
+use super::{
+    allow_replicas, begin, gateway, primary_and_replica, put_if, replica_of, volatile,
+    wait_until_writes_are_held,
+};
 use crate::client::Response;
 use crate::harness::TestServer;
 
@@ -181,7 +184,7 @@ fn writes_stop_waiting_for_a_replica_that_stays_away() {
     let (primary, replica) = primary_and_replica();
     let server = gateway(primary.url());
     drop(replica);
-    server.wait_for(|| server.nodes("replicas") == [0]);
+    wait_until_writes_are_held(&server);
     let put = || {
         server
             .put("a?w=2", "tea")

@@ -11,7 +11,7 @@ use super::acl::create_documented_user;
 use super::relay::Relay;
 use super::{
     NOTICE_TIME, allow_replicas, begin, durable_shard, gateway, primary_and_replica, replica_of,
-    strict_gateway, volatile,
+    strict_gateway, volatile, wait_until_writes_are_held,
 };
 use crate::client::Response;
 use crate::harness::{TestServer, statuses};
@@ -152,7 +152,7 @@ fn a_primary_acknowledges_nothing_that_its_successor_lacks() {
     new.run(("REPLICAOF", "NO", "ONE"));
     let early = begin(&server, "PUT /v1/keys/early", "jam");
     other.follow(&new);
-    server.wait_for(|| server.nodes("replicas") == [0]);
+    wait_until_writes_are_held(&server);
     let requests = [early, begin(&server, "PUT /v1/keys/late", "ham")];
     assert_unanswered(&requests);
     server.call("GET /readyz").assert(503);
@@ -187,7 +187,7 @@ fn writes_wait_for_a_replica_that_returns() {
     let server = gateway(primary.url());
     server.call("DELETE /v1/keys/a").assert(204);
     allow_replicas(&primary, false);
-    server.wait_for(|| server.nodes("replicas") == [0]);
+    wait_until_writes_are_held(&server);
     let put = [begin(&server, "PUT /v1/keys/a", "tea")];
     assert_unanswered(&put);
     assert_eq!(primary.query::<u32>("DBSIZE"), 0);
