@@ -15,6 +15,8 @@ use super::sstable::{EntryOffsets, Table};
 
 /// Sets the number of a key file apart from that of its table.
 const KEY_FILE_BIT: u64 = 1 << 63;
+/// A full cache takes one in this many of the blocks that it is [offered](Cache::offer).
+const ADMITTED_ONE_IN: u64 = 16;
 
 /// A file whose blocks can be cached.
 pub(super) trait CachedFile {
@@ -50,6 +52,8 @@ pub(super) struct Cache {
     /// The eviction queue of `(file, block index)`, oldest first.
     queue: VecDeque<(u64, usize)>,
     bytes: u64,
+    /// How many blocks have been offered while the cache was full.
+    offers: u64,
 }
 
 #[derive(Debug)]
@@ -139,6 +143,18 @@ impl Cache {
                     self.bytes -= freed;
                 }
             }
+        }
+    }
+
+    /// Caches a block of `table` if there is room, and otherwise only now and then.
+    ///
+    /// Where reads are spread over more blocks than fit, replacing one with another gains nothing, and costs
+    /// about as much as the read. A block that is read often still gets in after a few reads.
+    pub(super) fn offer(&mut self, table: &Table, index: usize, block: &[u8], bytes_max: u64) {
+        let is_full = self.bytes + block.len() as u64 > bytes_max;
+        self.offers += u64::from(is_full);
+        if !is_full || self.offers.is_multiple_of(ADMITTED_ONE_IN) {
+            self.insert(table, index, block.into(), bytes_max);
         }
     }
 

@@ -13,6 +13,8 @@ use std::num::NonZeroU64;
 use std::ops::Range;
 use std::sync::Arc;
 
+use smallvec::SmallVec;
+
 use crate::codec::{Malformed, Reader, write_varint};
 use crate::ring::TokenRange;
 use crate::ring::hash::{Token, token};
@@ -29,6 +31,9 @@ pub(super) use offsets::EntryOffsets;
 const FOOTER_BYTES: usize = 6 * 8 + CHECKSUM_BYTES;
 /// Identifies version 1 of the table format.
 const MAGIC: u64 = u64::from_le_bytes(*b"ringlab1");
+
+/// Room for a block that is being read. A block of the usual size needs no allocation.
+pub(super) type BlockBuffer = SmallVec<u8, 6144>;
 
 /// An open table, with its index and Bloom filter in memory.
 #[derive(Debug)]
@@ -181,11 +186,16 @@ impl Table {
     }
 
     /// Like [`Self::read_block`], but returns `None` if the read would wait for the device, or fails.
-    pub(super) fn try_read_block(&self, disk: &impl Disk, index: usize) -> Option<Arc<[u8]>> {
+    pub(super) fn try_read_block<'a>(
+        &self,
+        disk: &impl Disk,
+        index: usize,
+        buffer: &'a mut BlockBuffer,
+    ) -> Option<&'a [u8]> {
         let Block { offset, bytes, .. } = self.blocks[index];
-        let mut block = vec![0; bytes as usize];
-        let is_read = disk.try_read(&self.name, offset, &mut block);
-        is_read.then(|| payload(self.number, offset, &block).map(Arc::from))?
+        buffer.resize(bytes as usize, 0);
+        let is_read = disk.try_read(&self.name, offset, buffer);
+        is_read.then(|| payload(self.number, offset, buffer))?
     }
 
     /// Reads the block at `offset`, and returns whether it passes its checks.

@@ -12,7 +12,7 @@ use super::cache::Cache;
 use super::key_index::{KeyFile, Unusable};
 use super::locked::Locked;
 use super::lookups::{Flushed, RecentLookups};
-use super::sstable::{self, BlockValue, Table};
+use super::sstable::{self, BlockBuffer, BlockValue, Table};
 use super::{LsmError, decode};
 
 /// The tables that the manifest lists. Each read is given the block cache's limit, as `cache_bytes`.
@@ -198,12 +198,10 @@ impl Tables {
                         return record_of(encoded);
                     }
                 } else {
-                    let block = table.try_read_block(disk, index)?;
-
-                    self.cache
-                        .write()
-                        .insert(&**table, index, block.clone(), cache_bytes);
-                    if let Some(encoded) = sstable::find_in(&block, key.bytes()).ok()? {
+                    let mut buffer = BlockBuffer::new();
+                    let block = table.try_read_block(disk, index, &mut buffer)?;
+                    self.cache.write().offer(table, index, block, cache_bytes);
+                    if let Some(encoded) = sstable::find_in(block, key.bytes()).ok()? {
                         return record_of(&block[encoded]);
                     }
                 }

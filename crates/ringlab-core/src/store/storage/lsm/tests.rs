@@ -356,3 +356,18 @@ fn limits_segment_count() {
         "{bytes} bytes in one file"
     );
 }
+
+#[test]
+fn a_full_cache_takes_a_block_only_if_it_is_offered_often() {
+    let (lsm, _) = settled();
+    let table = lsm.tables.live().iter().max_by_key(|table| table.blocks());
+    let (table, mut cache) = (&**table.unwrap(), cache::Cache::default());
+    let mut offer = |index| {
+        cache.offer(table, index, &[0; 100], 100);
+        cache.get(table, index).is_some()
+    };
+    assert!(offer(0));
+    assert!(!offer(1));
+    assert!((0..40).any(|_| offer(1)));
+    assert!(cache.get(table, 0).is_none());
+}

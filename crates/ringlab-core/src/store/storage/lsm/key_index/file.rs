@@ -12,7 +12,7 @@ use crate::codec::{Malformed, Reader, write_bytes, write_varint};
 use crate::store::storage::disk::checksum::{Address, CHECKSUM_BYTES, seal, unseal};
 use crate::store::storage::disk::{Disk, DiskError};
 use crate::store::storage::key_range::common_prefix;
-use crate::store::storage::lsm::sstable::Table;
+use crate::store::storage::lsm::sstable::{BlockBuffer, Table};
 use crate::store::storage::{KeyRange, Summary, Wait, boundary};
 
 use super::{InlineKey, key_file_name};
@@ -131,7 +131,9 @@ impl KeyFile {
         range: Range<u64>,
         wait: Wait,
     ) -> Result<Arc<[u8]>, Unusable> {
-        let mut bytes = vec![0; usize::try_from(range.end - range.start).or(Err(Unusable))?];
+        let length = usize::try_from(range.end - range.start).or(Err(Unusable))?;
+        let mut bytes = BlockBuffer::new();
+        bytes.resize(length, 0);
         match wait {
             Wait::Allowed => disk.read(&self.name, range.start, &mut bytes)?,
             Wait::Never if disk.try_read(&self.name, range.start, &mut bytes) => {}
