@@ -194,13 +194,13 @@ fn rate(count: u64, start: Instant) -> f64 {
     count as f64 / start.elapsed().as_secs_f64()
 }
 
-fn disk_bytes(path: &Path) -> Result<u64> {
-    if !path.is_dir() {
-        return Ok(path.metadata()?.len());
+/// Reads every file under `path`, so that the operating system caches it, and returns their total length.
+fn read_files(path: &Path) -> u64 {
+    // A compaction may delete a file meanwhile.
+    match path.read_dir() {
+        Ok(entries) => entries.flatten().map(|it| read_files(&it.path())).sum(),
+        Err(_) => std::fs::read(path).map_or(0, |bytes| bytes.len() as u64),
     }
-    path.read_dir()?
-        .map(|entry| disk_bytes(&entry?.path()))
-        .sum()
 }
 
 fn print_row(name: &str, [ringlab, fjall]: [f64; 2]) {
@@ -313,14 +313,16 @@ async fn measure(keys: u64) -> Result<()> {
     for store in stores {
         store.close().await;
     }
-    let bytes_per_key = |name| disk_bytes(&directory.join(name)).map(|it| it as f64 / keys as f64);
-    print_row(
-        "(bytes of a key)",
-        [bytes_per_key("ringlab")?, bytes_per_key("fjall")?],
-    );
+    let bytes_per_key = |name| read_files(&directory.join(name)) as f64 / keys as f64;
+    print_row("(bytes of a key)", ["ringlab", "fjall"].map(bytes_per_key));
 
     let stores = Store::open_both(directory).await?;
     std::thread::sleep(REST_PER_KEY * u32::try_from(keys)?);
+    // Some hosts drop files from their cache after a minute without use, which would time their disk instead.
+    let compare = async |read, condition| {
+        read_files(directory);
+        compare(&stores, read, keys, condition).await
+    };
     for read in [
         Read::Get,
         Read::Keys,
@@ -328,12 +330,12 @@ async fn measure(keys: u64) -> Result<()> {
         Read::EntriesInReverse,
         Read::AllEntries,
     ] {
-        compare(&stores, read, keys, "").await?;
+        compare(read, "").await?;
     }
     write_both(&stores, Write::PutWithLifetime, &numbers).await?;
-    compare(&stores, Read::Keys, keys, ", with lifetimes").await?;
+    compare(Read::Keys, ", with lifetimes").await?;
     write_both(&stores, Write::Delete, &numbers[..numbers.len() / 10]).await?;
-    compare(&stores, Read::Keys, keys, ", and a tenth deleted").await?;
+    compare(Read::Keys, ", and a tenth deleted").await?;
     compare_concurrent(&stores[0], keys)?;
     if let Store::Ringlab(database) = &stores[0] {
         measure_bulk_calls(database, directory).await?;
