@@ -15,6 +15,7 @@ use self::json_document::Document;
 use self::lines::Lines;
 use super::columns::Mapping;
 use super::detect::Body;
+use super::options::needs;
 use super::{Options, ReadError, Syntax, noise};
 use crate::BadRowReason;
 
@@ -112,6 +113,8 @@ struct Parser {
     selection: Selection,
     redis: redis::Output,
     kafka: kafka::Layout,
+    /// Whether a line break of the other kind, inside a line, could either end a line or belong to a key.
+    doubts_line_breaks: bool,
     buffer: Buffer,
 }
 
@@ -131,6 +134,7 @@ impl Splitter {
             selection: Selection::default(),
             redis: redis::Output::of(body.text),
             kafka: kafka::Layout::of(body.text),
+            doubts_line_breaks: false,
             buffer: Buffer::default(),
         };
         Self { framing, parser }
@@ -147,6 +151,12 @@ impl Splitter {
         if let Framing::Delimited(table) = &mut self.framing {
             table.key_column = mapping.key;
         }
+        // To JSON a line break is a space, and a Kafka record's value may hold any byte.
+        self.parser.doubts_line_breaks = options.format.is_none()
+            && !matches!(
+                mapping.syntax,
+                Syntax::Json | Syntax::JsonLines | Syntax::KafkaConsole
+            );
         let (Syntax::Json | Syntax::JsonLines, Some(names)) = (mapping.syntax, &sample.names)
         else {
             return mapping;
@@ -210,6 +220,15 @@ impl Parser {
             Ok(line) => line,
             Err(reason) => return emit(number, Err(reason)),
         };
+        let is_break = |byte: &u8| matches!(byte, b'\r' | b'\n');
+        if self.doubts_line_breaks && line.trim_ascii().iter().any(is_break) {
+            let message = format!(
+                "line {number} has a line break inside it, as if the file's lines ended in two ways; save \
+                 the file with one kind of line ending, or choose the format {} to read that as one line",
+                self.syntax
+            );
+            return Err(needs("format", message));
+        }
         let is = |test: fn(&str) -> bool| str::from_utf8(line.trim_ascii()).is_ok_and(test);
         let buffer = &mut self.buffer;
         let record = match self.syntax {

@@ -400,6 +400,20 @@ fn counted_keys_and_invisible_padding_are_asked_about_too() {
 }
 
 #[test]
+fn a_line_break_of_another_kind_is_asked_about() {
+    let late = format!("{}b\nc\r", "a\r".repeat(HEAD_BYTES));
+    for file in ["a\nb\rc\nd\n", "  1 a\n  1 b\r  1 c\n  1 d\n", &late] {
+        assert_eq!(outcome(file.as_bytes(), "{}"), "needs format");
+    }
+    let whole = outcome(b"a\nb\rc\nd\n", r#"{"format":"lines"}"#);
+    assert_eq!(whole, "a=1 b\rc=1 d=1");
+    assert_all_read_as(
+        "a=1 b=1 c=1",
+        &["a\r\nb\nc\r", "a\rb\rc", "key,hits\na,1\rb,1\nc,1\n"],
+    );
+}
+
+#[test]
 fn ids_that_were_saved_as_floats_are_not_taken_for_keys() {
     let late = format!("id,hits\n{}1.2E+11,1\n", "77,1\n".repeat(HEAD_BYTES));
     for file in [
