@@ -5,11 +5,11 @@ use wasm_bindgen::prelude::*;
 
 #[cfg_attr(
     feature = "saved",
-    wasm_bindgen(module = "/generated/saved-0722ffdde675d113.js")
+    wasm_bindgen(module = "/generated/saved-a99176a3d93b3d8c.js")
 )]
 #[cfg_attr(
     not(feature = "saved"),
-    wasm_bindgen(module = "/generated/server-a5f284afa7ebbfb6.js")
+    wasm_bindgen(module = "/generated/server-711e4dd47a6c27b5.js")
 )]
 extern "C" {
     #[wasm_bindgen(catch, js_name = connectToServer)]
@@ -52,7 +52,7 @@ extern "C" {
 }
 
 #[cfg(feature = "saved")]
-#[wasm_bindgen(module = "/generated/saved-0722ffdde675d113.js")]
+#[wasm_bindgen(module = "/generated/saved-a99176a3d93b3d8c.js")]
 extern "C" {
     pub(crate) fn inject(engine: JsValue, memory: JsValue);
 

@@ -90,7 +90,9 @@ export function encodeData(name, data, mayBorrow) {
  */
 function toJson(name, data) {
   try {
-    return JSON.stringify(data, (property, value) => {
+    return JSON.stringify(data, function (property, value) {
+      // By now, `toJSON` has turned an invalid date into null.
+      if (value === null && this[property] instanceof Date) throw new TypeError(`"${property}" is an invalid date`);
       // JSON would turn the first kind into null, and a Map, a Set or a promise into {}.
       const isLost =
         typeof value === 'number'
