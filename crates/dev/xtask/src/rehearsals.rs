@@ -12,7 +12,7 @@ use crate::tally::Tally;
 use crate::{apt, files, services};
 
 /// The commit of the last release.
-const LAST_RELEASE: &str = "4c5f4034";
+const LAST_RELEASE: &str = "a8b1ec81";
 const RELEASES_FOLDER: &str = "target/releases";
 
 /// Name filters for the tests that only these checks run.
