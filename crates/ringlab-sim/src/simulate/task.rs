@@ -21,7 +21,7 @@ pub struct Task<T> {
 /// What a task may return: a `Result`, whose error can fail the test, or one of a few plain types.
 #[diagnostic::on_unimplemented(
     message = "a task cannot return `{Self}`",
-    note = "wrap the value, as in `kv::Result::Ok(value)`"
+    note = "wrap the value, as in `Ok::<_, kv::Error>(value)`"
 )]
 pub trait TaskOutput: 'static {
     /// What a successful task gives.
