@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The releases that have an archive, oldest first.
-pub const RELEASES: [&str; 13] = [
+pub const RELEASES: [&str; 14] = [
     "b63fe00", "83ff498e", "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0",
-    "0.9.0", "1.0.0", "1.1.0", "2.0.0",
+    "0.9.0", "1.0.0", "1.1.0", "2.0.0", "3.0.0",
 ];
 
 /// Returns `first` and the later ones of [`RELEASES`].

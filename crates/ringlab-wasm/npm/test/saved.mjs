@@ -124,8 +124,8 @@ function contents(test) {
     assert.ok(clear.time > tables.metadata.clear.time, 'the next clear counts as later than the saved one');
   });
 
-  test('a store of 1.1.0 opens with its nodes, values and ETags, and takes writes', async (tab) => {
-    const { tables, state } = JSON.parse(readFileSync(join(FIXTURES, '1.1.0/indexeddb.json'), 'utf8'));
+  const opensStoreOf = async (release, tab) => {
+    const { tables, state } = JSON.parse(readFileSync(join(FIXTURES, release, 'indexeddb.json'), 'utf8'));
     const { etag } = state.keys.find(({ key }) => key === 'visits');
     const opened = await tab.evaluate(async (tables) => {
       await rows('shop', tables);
@@ -141,7 +141,10 @@ function contents(test) {
     await tab.evaluate(async (ifMatch) => (await Store.connect('shop')).put('visits', '7', { ifMatch }), etag);
     await tab.reload();
     assert.equal(await tab.evaluate(async () => (await Store.connect('shop')).increment('visits')), 8);
-  });
+  };
+  for (const release of ['1.1.0', '2.0.0'])
+    test(`a store of ${release} opens with its nodes, values and ETags, and takes writes`, (tab) =>
+      opensStoreOf(release, tab));
 
   test('concurrent writes share a transaction, and expired records are deleted', async (tab) => {
     const seen = await tab.evaluate(async () => {

@@ -9,8 +9,8 @@ use ringlab_sim::internal::dataset::loading::Loader;
 use ringlab_sim::internal::dataset::packed::{pack, unpack};
 use ringlab_sim::internal::engine::protocol::{Answer, ClusterSpec, Condition, KeySource};
 use ringlab_sim::internal::lab::protocol::{
-    Action, ClientFault, Finding, Fingerprint, Link, Operation, OperationKind, Skew, TestHistory,
-    Watch, Workload,
+    Action, ClientFault, Finding, Fingerprint, Frame, Link, Operation, OperationKind, Skew,
+    TestHistory, Watch, Workload,
 };
 use ringlab_sim::internal::lab::{Lab, words};
 
@@ -139,27 +139,40 @@ fn v11_link_identifies_its_keys_and_replays_a_cut() {
     assert_eq!(network.cuts, [(NodeId(1), NodeId(2))]);
 }
 
+/// Opens a link that was copied from a page with the sample of 5,000 keys, and checks that its second request
+/// has read `value`. Returns the last frame, and the copies on each node.
+fn open_copied(link: Link, value: &str) -> (Frame, Vec<u64>) {
+    assert_eq!(link.spec.keys, KeySource::small_sample());
+    let keys = include_str!("../../../../ringlab-sim/data/npm-downloads-5k.csv");
+    let keys = Loader::sample("sample", keys).unwrap().finish().keyspace;
+    let mut frame = Lab::open(link, keys).unwrap().frame(&Watch::default());
+    let answer = &frame.user_requests[1].answer;
+    assert!(
+        matches!(answer, Some(Answer::Values(values)) if values.len() == 1 && values[0][..] == *value.as_bytes()),
+        "{answer:?}"
+    );
+    let last_second = frame.series.take().unwrap().samples.pop().unwrap();
+    let copies = Vec::from_iter(last_second.keys.iter().map(|&(_, copies)| copies));
+    (frame, copies)
+}
+
 #[test]
 fn a_link_of_1_1_0_gives_the_cluster_that_its_page_showed() {
     let link = Link::from_fragment(include_str!("../../fixtures/1.1.0/link.txt").trim_end());
     let link = link.unwrap();
-    assert_eq!(link.spec.keys, KeySource::small_sample());
     assert_eq!((link.actions.len(), link.at), (5, Instant(12_081_344)));
-    let keys = include_str!("../../../../ringlab-sim/data/npm-downloads-5k.csv");
-    let keys = Loader::sample("sample", keys).unwrap().finish().keyspace;
-    let mut lab = Lab::open(link, keys).unwrap();
-    let frame = lab.frame(&Watch::default());
-
+    let (frame, copies) = open_copied(link, "Lisbon");
     assert_eq!(frame.health.down, [(NodeId(2), Condition::Crashed)]);
     assert_eq!(frame.health.under_replicated, 3_500);
-    let last_second = frame.series.unwrap().samples.pop().unwrap();
-    let copies = Vec::from_iter(last_second.keys.iter().map(|&(_, copies)| copies));
     assert_eq!(copies, [3_362, 3_500, 3_453, 2_270, 2_418]);
-    let answer = &frame.user_requests[1].answer;
-    assert!(
-        matches!(answer, Some(Answer::Values(values)) if values.len() == 1 && values[0][..] == *b"Lisbon"),
-        "{answer:?}"
-    );
+}
+
+#[test]
+fn a_link_of_2_0_0_gives_the_cluster_that_its_page_showed() {
+    let link = Link::from_fragment(include_str!("../../fixtures/2.0.0/link.txt").trim_end());
+    let (frame, copies) = open_copied(link.unwrap(), "Porto");
+    assert_eq!(frame.health.down, [(NodeId(2), Condition::Crashed)]);
+    assert_eq!(copies, [1_861, 769, 870, 722, 779]);
 }
 
 #[test]

@@ -478,19 +478,20 @@ fn released_solutions_still_solve_their_challenges() {
 }
 
 #[test]
-fn what_a_student_copied_in_1_1_0_keeps_its_verdict() {
-    let marks = mark(include_str!(
-        "../../../../../crates/dev/ringlab-compat/fixtures/1.1.0/solutions.txt"
-    ));
-    let [mark] = &marks[..] else {
-        panic!("{marks:?}");
-    };
+fn what_a_student_copied_in_an_earlier_release_keeps_its_verdict() {
+    let copied = [
+        include_str!("../../../../../crates/dev/ringlab-compat/fixtures/1.1.0/solutions.txt"),
+        include_str!("../../../../../crates/dev/ringlab-compat/fixtures/2.0.0/solutions.txt"),
+    ];
+    let marks = mark(&copied.concat());
+    let marks = marks.iter();
+    let verdicts = marks.map(|it| (&*it.name, &*it.challenge, it.status, it.actions));
+    let solved = Some(Status::Solved);
     assert_eq!(
-        (&*mark.name, &*mark.challenge),
-        ("Zoë Li", "Lose an acknowledged write")
-    );
-    assert_eq!(
-        (mark.status, mark.actions),
-        (Some(Status::Solved), Some((3, 3)))
+        Vec::from_iter(verdicts),
+        [
+            ("Zoë Li", "Lose an acknowledged write", solved, Some((3, 3))),
+            ("Łukasz", "Cause a stale read", solved, Some((4, 5))),
+        ]
     );
 }
