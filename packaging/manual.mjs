@@ -33,8 +33,8 @@ export function copyArchiveManual(folder) {
  */
 export function copyNpmManual(folder) {
   const layout = sharedLayout().set(`${NPM}/README.md`, 'README.md');
-  // Only the repository's README shows this large animation.
-  layout.delete('docs/join.gif');
+  // Only the repository's README shows these pictures.
+  for (const picture of ['docs/join.gif', 'docs/todos.png']) layout.delete(picture);
   copy(folder, layout);
 }
 
