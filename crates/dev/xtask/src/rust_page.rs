@@ -8,7 +8,7 @@ use crate::process::{self, Failure};
 use crate::profile::{Profile, WASM_DEV};
 use crate::tally::Tally;
 use crate::tier::Tier;
-use crate::{browser, node, tools, trunk};
+use crate::{browser, files, node, tools, trunk};
 
 /// These two are separate workspaces, which `--workspace` does not reach.
 pub(crate) const EXAMPLE: &str = "examples/yew-app/Cargo.toml";
@@ -64,6 +64,8 @@ pub(crate) fn example(checkout: &Checkout) -> Result<Tally, Failure> {
     let mut trunk = trunk::command(checkout)?;
     let build = ["build", "--offline", "--dist"];
     process::run(in_example(checkout, &mut trunk).args(build).arg(&site))?;
+    // Trunk never empties this folder, so it would copy the example's scripts into the dashboard.
+    files::recreate(&checkout.path("target/wasm-bindgen"))?;
     let mut node = checkout.command("node");
     node.arg("packaging/test/yew-app.mjs").arg(site);
     node.arg(checks::command_under_test(checkout)?);
