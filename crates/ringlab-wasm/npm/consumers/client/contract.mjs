@@ -125,7 +125,15 @@ const cases = {
       await fails(db.put('invalid', 'x', options), 'invalid_argument');
     }
     // Encoding would alter each of these.
-    for (const value of ['lone \uD800', new Map([[1, 2]]), { count: NaN }, [new Set()], [new Date(NaN)], new Uint16Array(1), null]) {
+    for (const value of [
+      'lone \uD800',
+      new Map([[1, 2]]),
+      { count: NaN },
+      [new Set()],
+      [new Date(NaN)],
+      new Uint16Array(1),
+      null,
+    ]) {
       await fails(db.put('invalid', value), 'invalid_argument');
     }
     await fails(
