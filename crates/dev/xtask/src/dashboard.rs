@@ -86,7 +86,9 @@ pub(crate) fn compare_with_trunk(checkout: &Checkout) -> Result<(), Failure> {
     let [assembled, expected] = ["target/dashboard-assembled", "target/dashboard-trunk"];
     assemble(checkout, assembled)?;
     process::run(trunk_build(checkout, expected)?.arg("--filehash=false"))?;
-    process::run(checkout.command("diff").args(["-ru", expected, assembled]))
+    // Since 0.22, Trunk leaves a lock file in its output.
+    let args = ["-ru", "--exclude=.trunk-lock", expected, assembled];
+    process::run(checkout.command("diff").args(args))
 }
 
 /// Compiles the dashboard's modules, and installs wasm-bindgen meanwhile.
