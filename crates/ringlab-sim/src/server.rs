@@ -61,7 +61,7 @@ pub trait Host {
     fn alter_updated(&self, _written: &mut ApiResult<Written>) {}
 }
 
-/// What a client asks of one key. A [listing](list) needs no [`Server`].
+/// What a client asks of one key. A listing needs no [`Server`].
 #[derive(Clone, Debug)]
 pub enum Call {
     /// A get, a put or a delete.

@@ -81,7 +81,7 @@ pub enum Action {
     },
 }
 
-/// One user's requests and causal contexts. See the [module documentation](self) for the request flow.
+/// One user's requests and causal contexts. This module's documentation has the flow of a request.
 #[derive(Clone, Debug)]
 pub struct Session {
     coordinators: Vec<NodeId>,

@@ -227,7 +227,7 @@ pub enum CommandError {
     /// [`WAITING_MAX`] changes are already queued.
     #[error("{WAITING_MAX} changes are already queued: wait for the current change to finish")]
     TooManyWaiting,
-    /// [`WRITES_MAX`] distinct keys have already been written.
+    /// `WRITES_MAX` distinct keys have already been written.
     #[error("the limit of {WRITES_MAX} written keys is reached: undo some, or load other keys")]
     TooManyWrites,
     /// Nothing to undo or redo.

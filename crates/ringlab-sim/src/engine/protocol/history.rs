@@ -105,7 +105,7 @@ pub struct Holdings {
 pub struct KeyMove {
     /// The key.
     pub key: Vec<u8>,
-    /// The node that gives its copy up, or `None` if the key gains a copy. It may be [dead](Holdings::dead).
+    /// The node that gives its copy up, or `None` if the key gains a copy. It may be in `Holdings::dead`.
     pub from: Option<NodeId>,
     /// The node that receives it.
     pub to: NodeId,
@@ -211,7 +211,7 @@ pub struct Member {
     pub slot: u32,
 }
 
-/// How a change shares out the keys under one placement. In [`Holdings`], it counts all copies
+/// How a change shares out the keys under one placement. In `Holdings`, it counts all copies
 /// instead of the primaries.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]

@@ -31,7 +31,7 @@ pub enum Inspection {
     Node {
         /// The selected node.
         node: NodeId,
-        /// Its tokens in order, at most [`TOKENS_SHOWN_MAX`].
+        /// Its tokens in order, at most `TOKENS_SHOWN_MAX`.
         tokens: Vec<Token>,
         /// Number of tokens omitted from `tokens`.
         tokens_left_out: u32,

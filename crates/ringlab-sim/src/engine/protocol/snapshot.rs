@@ -28,7 +28,7 @@ pub(crate) const UNDO_MAX: usize = 100;
 /// An engine's state at one instant. Sections that the caller already has are `None`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Snapshot {
-    /// The [`PollRequest::number`](super::PollRequest::number) that this answers.
+    /// The `number` of the `PollRequest` that this answers.
     pub number: u64,
     /// Simulated time.
     pub now: Instant,

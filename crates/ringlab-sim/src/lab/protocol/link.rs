@@ -75,7 +75,7 @@ pub struct Link {
     /// Where an encoded link has the `sibling-bytes-max` of `spec`. It is empty at any other time.
     #[serde(default)]
     pub(crate) later_settings: BTreeMap<String, u64>,
-    /// The [packed](crate::dataset::packed) keys that `spec` names, if the user chose to share them.
+    /// The keys that `spec` names, as `dataset::packed` encodes them, if the user chose to share them.
     /// A lab never puts them into its own links.
     #[serde(skip)]
     pub keys: Option<String>,

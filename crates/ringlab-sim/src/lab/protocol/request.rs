@@ -74,7 +74,7 @@ pub struct KeyVersion {
     pub dot: VectorEntry,
     /// The version vector of the writes that this one supersedes.
     pub context: Vec<VectorEntry>,
-    /// Its place among the writes to the key, from 1. Known only in a [`KeyReplicas`], for the latest
+    /// Its place among the writes to the key, from 1. Known only in a `KeyReplicas`, for the latest
     /// writes to the keys that users have last asked for.
     #[serde(default)]
     pub number: Option<u32>,

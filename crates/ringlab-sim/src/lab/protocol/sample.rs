@@ -4,7 +4,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
 use serde::{Deserialize, Serialize};
 
-/// A [stratified sample](crate::lab::sampling) of the keys, or all of them if there are few.
+/// A stratified sample of the keys, or all of them if there are few.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct KeySample {
