@@ -113,7 +113,8 @@ struct Parser {
     selection: Selection,
     redis: redis::Output,
     kafka: kafka::Layout,
-    /// Whether a line break of the other kind, inside a line, could either end a line or belong to a key.
+    /// Whether to stop and ask the user about a stray line break, such as a lone CR in a file whose lines end
+    /// with LF. Such a byte could either separate two keys or be part of one.
     doubts_line_breaks: bool,
     buffer: Buffer,
 }

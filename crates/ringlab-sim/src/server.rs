@@ -61,7 +61,8 @@ pub trait Host {
     fn alter_updated(&self, _written: &mut ApiResult<Written>) {}
 }
 
-/// What a client asks of one key. A listing needs no [`Server`].
+/// A client's request to the simulated [`Server`] about one key. Listings of keys are not among these,
+/// because a separate function answers them.
 #[derive(Clone, Debug)]
 pub enum Call {
     /// A get, a put or a delete.

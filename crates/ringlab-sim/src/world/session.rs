@@ -81,7 +81,8 @@ pub enum Action {
     },
 }
 
-/// One user's requests and causal contexts. This module's documentation has the flow of a request.
+/// A simulated user. It sends that user's requests, and remembers which versions of each key the user has
+/// seen (the key's causal context). The comment at the top of this file follows a request step by step.
 #[derive(Clone, Debug)]
 pub struct Session {
     coordinators: Vec<NodeId>,

@@ -55,7 +55,8 @@ pub struct ChangeReport {
     pub requests: (Imbalance, Imbalance),
     /// The node with the most requests after the change.
     pub hottest: Option<Hottest>,
-    /// The largest transfers as (source, target, load), in descending order, up to `LINKS_MAX`.
+    /// The transfers between pairs of nodes, as (sending node, receiving node, load moved), largest first.
+    /// At most `LINKS_MAX` are listed.
     pub links: Vec<(NodeId, NodeId, Load)>,
     /// Number of transfers omitted from `links`.
     pub links_left_out: u32,

@@ -105,7 +105,8 @@ pub struct Holdings {
 pub struct KeyMove {
     /// The key.
     pub key: Vec<u8>,
-    /// The node that gives its copy up, or `None` if the key gains a copy. It may be in `Holdings::dead`.
+    /// The node that stops holding the key, or `None` if no node does and the key gains an extra copy.
+    /// If that node was removed or replaced while it was down, it has not sent the copy itself.
     pub from: Option<NodeId>,
     /// The node that receives it.
     pub to: NodeId,

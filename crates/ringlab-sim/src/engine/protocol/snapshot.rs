@@ -28,7 +28,7 @@ pub(crate) const UNDO_MAX: usize = 100;
 /// An engine's state at one instant. Sections that the caller already has are `None`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Snapshot {
-    /// The `number` of the `PollRequest` that this answers.
+    /// A copy of `PollRequest::number`, so that the caller can match this snapshot to its request.
     pub number: u64,
     /// Simulated time.
     pub now: Instant,

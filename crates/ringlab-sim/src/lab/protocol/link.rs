@@ -75,7 +75,8 @@ pub struct Link {
     /// Where an encoded link has the `sibling-bytes-max` of `spec`. It is empty at any other time.
     #[serde(default)]
     pub(crate) later_settings: BTreeMap<String, u64>,
-    /// The keys that `spec` names, as `dataset::packed` encodes them, if the user chose to share them.
+    /// The user's own keys, if they chose to include them in the link; `spec` only identifies the key set.
+    /// The module `dataset::packed` defines their encoding.
     /// A lab never puts them into its own links.
     #[serde(skip)]
     pub keys: Option<String>,

@@ -4,7 +4,8 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
 use serde::{Deserialize, Serialize};
 
-/// A stratified sample of the keys, or all of them if there are few.
+/// The few hundred keys that a picture draws in place of the whole key set, or all keys if there are few.
+/// They are chosen so that each node's share of the sample matches its share of all keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct KeySample {

@@ -15,7 +15,7 @@ use super::sstable::{EntryOffsets, Table};
 
 /// Sets the number of a key file apart from that of its table.
 const KEY_FILE_BIT: u64 = 1 << 63;
-/// A full cache takes one in this many of the blocks that it is [offered](Cache::offer).
+/// While the cache is full, [`Cache::offer`] caches one block for every this many calls, and skips the rest.
 const ADMITTED_ONE_IN: u64 = 16;
 
 /// A file whose blocks can be cached.
@@ -146,7 +146,8 @@ impl Cache {
         }
     }
 
-    /// Caches a block of `table` if there is room, and otherwise only now and then.
+    /// Caches a block of `table` if there is room. If the cache is full, only one call in [`ADMITTED_ONE_IN`]
+    /// evicts other blocks to make room, and the remaining calls cache nothing.
     ///
     /// Where reads are spread over more blocks than fit, replacing one with another gains nothing, and costs
     /// about as much as the read. A block that is read often still gets in after a few reads.

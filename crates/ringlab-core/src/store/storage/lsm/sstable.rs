@@ -32,7 +32,7 @@ const FOOTER_BYTES: usize = 6 * 8 + CHECKSUM_BYTES;
 /// Identifies version 1 of the table format.
 const MAGIC: u64 = u64::from_le_bytes(*b"ringlab1");
 
-/// Room for a block that is being read. A block of the usual size needs no allocation.
+/// A buffer into which one block is read from disk. A block of the default size, 4 KiB, fits on the stack.
 pub(super) type BlockBuffer = SmallVec<u8, 6144>;
 
 /// An open table, with its index and Bloom filter in memory.
