@@ -154,6 +154,28 @@ test(
   },
 );
 
+test(
+  'a pasted link shows its plan, also right after another was chosen',
+  { tag: ['@long', '@ci'] },
+  async ({ plan, page }) => {
+    await plan.open();
+    await plan.text.fill(TWEMPROXY);
+    await plan.addNode();
+    await plan.answered();
+    const link = await plan.copyLink();
+    await expect(page).toHaveURL((url) => url.hash.split('.')[1] === link.split('.')[1]);
+    // The page saves a changed plan after 250 ms. Drop those timers, as if the paste came sooner.
+    await page.evaluate(() => {
+      const start = setTimeout;
+      window.setTimeout = (callback, delay) => (delay === 250 ? 0 : start(callback, delay));
+      history.replaceState(history.state, '', '#plan');
+    });
+    await plan.choose('Example', 'nginx');
+    await plan.paste(link);
+    await expect(plan.text).toHaveValue(/murmur/);
+  },
+);
+
 test('a topology dropped on Cluster opens in Plan', { tag: '@long' }, async ({ plan }) => {
   await plan.open();
   await plan.role('link', 'Cluster').click();

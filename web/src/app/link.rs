@@ -316,6 +316,7 @@ fn use_navigation(links: &Sender<LinkChannel>, props: &Props) -> u32 {
         // A link that is opened afresh shows what its reader would see.
         let mut kept = saving::kept(true);
         kept.keys.take_if(|_| !is_resumed);
+        kept.plan_prefix.take_if(|_| !is_resumed);
         links.send(&LinkRequest::Open {
             fragment: link.unwrap_or_default(),
             entry: Entry::current().map_or(0, |entry| entry.run),
@@ -336,6 +337,9 @@ fn use_navigation(links: &Sender<LinkChannel>, props: &Props) -> u32 {
                 current.replace();
                 dispatch.dispatch(Action::Navigate(route));
             } else {
+                // A pasted link has no history entry yet. It shows its own plan, whatever this tab has kept.
+                let mut kept = saving::kept(false);
+                kept.plan_prefix.take_if(|_| entry.is_none());
                 current = entry.unwrap_or_else(|| Entry::start(current.route.clone()));
                 current.replace();
                 let leaving = shown.borrow().clone();
@@ -344,7 +348,7 @@ fn use_navigation(links: &Sender<LinkChannel>, props: &Props) -> u32 {
                     fragment,
                     entry: current.run,
                     leaving,
-                    kept: saving::kept(false),
+                    kept,
                 });
             }
             known.replace(Some(current));
