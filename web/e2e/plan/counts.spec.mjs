@@ -51,6 +51,20 @@ test('each node holds the keys that the real system gave it', { tag: '@long' }, 
   }
 });
 
+test('an answer stays while it is typed slowly, and through a reload', { tag: ['@long', '@ci'] }, async ({ plan }) => {
+  await plan.open();
+  for (const [text, name, answer] of [
+    [haproxy(recording('haproxy-equal').nodes), 'HAProxy version', '2.6'],
+    [vector('cassandra-simple-weighted-ring'), 'Key type', 'text'],
+  ]) {
+    await plan.text.fill(text);
+    // The planner answers between the keys, and each answer renders the field again.
+    await plan.field(name).pressSequentially(answer, { delay: 300 });
+    await plan.reload();
+    await expect(plan.field(name)).toHaveValue(answer);
+  }
+});
+
 for (const [config, ...names] of [
   [nginx, 'nginx-equal', 'nginx-removed'],
   [haproxy, 'haproxy-equal', 'haproxy-renumbered'],

@@ -153,10 +153,10 @@ fn choices(draft: &DraftHandle, choices: &Choices) -> Html {
             .checked_sub(1)
             .and_then(|index| algorithms.get(index).cloned())
     });
-    let on_key_type = configure(draft, |config, event: Event| {
+    let on_key_type = configure(draft, |config, event: InputEvent| {
         config.key_type = event.target_unchecked_into::<HtmlInputElement>().value()
     });
-    let on_version = configure(draft, |config, event: Event| {
+    let on_version = configure(draft, |config, event: InputEvent| {
         config.haproxy_version = event.target_unchecked_into::<HtmlInputElement>().value()
     });
     let on_header = configure(draft, |config, index: usize| {
@@ -183,13 +183,13 @@ fn choices(draft: &DraftHandle, choices: &Choices) -> Html {
             if let Some(examples) = &choices.key_types {
                 <label class="option">
                     { "Key type" }
-                    <input class="input" placeholder={examples.clone()} value={config.key_type.clone()} onchange={on_key_type} />
+                    <input class="input" placeholder={examples.clone()} value={config.key_type.clone()} oninput={on_key_type} />
                 </label>
             }
             if choices.has_haproxy_version {
                 <label class="option">
                     { "HAProxy version" }
-                    <input class="input" placeholder={if config.has_defaults { "2.6" } else { "as from haproxy -v" }} value={config.haproxy_version.clone()} onchange={on_version} />
+                    <input class="input" placeholder={if config.has_defaults { "2.6" } else { "as from haproxy -v" }} value={config.haproxy_version.clone()} oninput={on_version} />
                 </label>
             }
             if choices.may_have_header { { choice("First line", ["Unknown", "A heading", "A node"], header, on_header) } }
@@ -259,10 +259,8 @@ fn open_file(open: Callback<String>, error: UseStateSetter<Option<String>>) -> C
 /// Reads a file that is small enough to be a topology.
 pub(crate) async fn read_text(file: &File) -> Result<String, String> {
     if file.size() > IMPORT_BYTES_MAX as f64 {
-        return Err(format!(
-            "a topology can have at most {} MiB",
-            IMPORT_BYTES_MAX >> 20
-        ));
+        let limit = IMPORT_BYTES_MAX >> 20;
+        return Err(format!("the file can have at most {limit} MiB"));
     }
     let unreadable = |_| "the browser could not read it";
     let buffer = JsFuture::from(file.array_buffer())
