@@ -158,6 +158,21 @@ test('a dropped sheet joins the links to mark, which a reload keeps', { tag: '@l
   await expect(links).toHaveValue('Ada\tabsent\nBen\tabsent');
 });
 
+test(
+  'a file dropped anywhere in Learn is homework only if it has links',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    const [plan, row] = [new Plan(page), `Ada\t${ADDRESS}${runLink({ keys: 20 })}`];
+    const [chapters, links] = [cluster.role('list', 'Chapters'), cluster.role('textbox', 'Links to mark')];
+    await cluster.open('#learn');
+    await plan.drop(chapters, row);
+    await expect(links).toHaveValue(row);
+    await expect(links).toBeInViewport();
+    await plan.drop(chapters, 'apple\npear\nplum');
+    await expect(page.locator('#view-cluster')).toContainText('3 keys from dropped.txt');
+  },
+);
+
 test('a reload keeps the marks, and how the teacher reads the rows', { tag: '@long' }, async ({ cluster }) => {
   await cluster.open('#learn');
   await cluster.role('textbox', 'Links to mark').fill(`1\tAda\tabsent\n2\tBen\t${ADDRESS}${runLink({ keys: 20 })}`);
@@ -168,4 +183,15 @@ test('a reload keeps the marks, and how the teacher reads the rows', { tag: '@lo
   await expect(totals).toContainText('Ada0Ben0');
   await cluster.reload();
   await expect(totals).toContainText('Ada0Ben0');
+});
+
+test('a name counts without its accents', { tag: '@long' }, async ({ cluster, course }) => {
+  await cluster.open('#challenge/next-node?name=Lukasz Nowak');
+  await SOLUTIONS['next-node']({ course });
+  await expect(course.challenge).toContainText('Solved');
+  const link = await cluster.copyLink();
+  await cluster.open('#learn');
+  await cluster.role('textbox', 'Links to mark').fill(`Łukasz Nowak\t${ADDRESS}${link}`);
+  await cluster.click('Mark links');
+  await expect(cluster.role('table', 'Totals')).toContainText('Łukasz Nowak1');
 });

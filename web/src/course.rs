@@ -9,7 +9,7 @@ pub(crate) mod contents;
 mod findings;
 mod guide;
 mod heading;
-mod marking;
+pub(crate) mod marking;
 pub(crate) mod progress;
 mod solutions;
 mod step;

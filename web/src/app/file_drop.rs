@@ -1,10 +1,12 @@
-//! Sends a file that is dropped on the page to Plan if it is a topology, and else to the worker, which
-//! loads it as keys or opens it as a run.
+//! Sends a file that is dropped on the page to Plan if it is a topology, to *Mark homework* if it has
+//! links and Learn is open, and else to the worker, which loads it as keys or opens it as a run.
 
+use ringlab_sim::internal::lab::protocol::FILE_EXTENSION;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 use yew::prelude::*;
 
+use crate::course::marking;
 use crate::hooks::{use_channel, use_dispatch, use_dropped_file, use_engine, use_shared};
 use crate::route::{Route, View};
 use crate::state::Action;
@@ -43,14 +45,26 @@ pub(super) fn FileDrop() -> Html {
         dropped.replace(Some(file.clone()));
         spawn_local(async move {
             match read_text(&file).await {
+                Ok(text) if view == View::Learn && has_links(&file, &text) => {
+                    marking::add_rows(&text)
+                }
                 Ok(text) => planner.send(&text),
                 Err(_) => on_topology.emit(None),
             }
         });
     }));
+    let invitation = match view {
+        View::Learn => "Drop homework, keys, a topology or a run",
+        _ => "Drop keys, a topology or a run",
+    };
     html! {
         if is_dragging {
-            <div class="drop-target" aria-hidden="true">{ "Drop keys, a topology or a run" }</div>
+            <div class="drop-target" aria-hidden="true">{ invitation }</div>
         }
     }
+}
+
+/// Returns whether `text` has links to runs, and is not itself a saved run.
+fn has_links(file: &File, text: &str) -> bool {
+    text.contains("#v") && !file.name().ends_with(FILE_EXTENSION)
 }

@@ -6,7 +6,9 @@ mod totals;
 
 use std::rc::Rc;
 
+use gloo::utils::document;
 use ringlab_plan::internal::format::csv_field;
+use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
@@ -17,14 +19,14 @@ use self::totals::{Owner, Total, Totals};
 use crate::curriculum::attempt::Status;
 use crate::format::numbers::ratio;
 use crate::hooks::{first_file, use_channel};
-use crate::ui::dom::url_for;
+use crate::ui::dom::{focus, url_for};
 use crate::ui::download::download;
 use crate::ui::session::{self, use_saved_text};
 use crate::ui::widgets::{Card, Notice, Table, Tone};
 use crate::views::plan::read_text;
 use crate::wire::marking::{LINKS_MAX, Mark, Marking as Reply, MarkingChannel};
 
-/// The part of the session with the pasted text.
+/// The id of the text area, and the part of the session with its text.
 const PASTED: &str = "homework";
 /// The part with the teacher's [`Layout`], while the text has marks. Those are computed again.
 const MARKED: &str = "homework-layout";
@@ -100,7 +102,7 @@ pub(super) fn Marking() -> Html {
     let (sheet, links) = (use_reducer(Sheet::default), use_node_ref());
     let oninput = use_saved_text(PASTED.to_owned(), &links);
     let unread = use_state_eq(|| None);
-    let ondrop = take_file(links.clone(), unread.setter());
+    let ondrop = take_file(unread.setter());
     let updates = sheet.dispatcher();
     let worker = use_channel::<MarkingChannel>(move |(id, reply)| {
         updates.dispatch(Update::Reply(id, reply))
@@ -149,7 +151,7 @@ pub(super) fn Marking() -> Html {
             <p class="muted">
                 { format!("A student types their name into a challenge, which gives them a variant of their own, and hands in what Copy my solutions gives. Paste up to {LINKS_MAX} links here. Each is replayed and judged in this browser. Beside a student’s name or number, a link counts only if it has that too.") }
             </p>
-            <textarea ref={&links} class="input pasted" rows="5" spellcheck="false" aria-label="Links to mark" {oninput}
+            <textarea id={PASTED} ref={&links} class="input pasted" rows="5" spellcheck="false" aria-label="Links to mark" {oninput}
                 placeholder="Links, or rows from a spreadsheet or a CSV file. The other columns are kept." />
             <div class="row">
                 <button class="button" onclick={ask.reform(|_| Some(Layout::default()))}>{ "Mark links" }</button>
@@ -173,25 +175,28 @@ pub(super) fn Marking() -> Html {
     }
 }
 
-/// Returns a handler that adds the text of a dropped file to that of `area`.
-fn take_file(area: NodeRef, error: UseStateSetter<Option<String>>) -> Callback<DragEvent> {
+/// Adds `rows` to the text to mark, and brings it into view. The Learn view must be open.
+pub(crate) fn add_rows(rows: &str) {
+    if let Some(area) = document().get_element_by_id(PASTED) {
+        let area: HtmlTextAreaElement = area.unchecked_into();
+        let text = format!("{}\n{rows}", area.value().trim_end_matches('\n'));
+        area.set_value(text.trim_start_matches('\n'));
+        session::set(PASTED, Some(&area.value()));
+        focus(PASTED);
+    }
+}
+
+/// Returns a handler that adds the rows of a dropped file to the text to mark.
+fn take_file(error: UseStateSetter<Option<String>>) -> Callback<DragEvent> {
     Callback::from(move |event: DragEvent| {
-        let Some((file, area)) = first_file(&event).zip(area.cast::<HtmlTextAreaElement>()) else {
+        let Some(file) = first_file(&event) else {
             return;
         };
         event.prevent_default();
         let error = error.clone();
         spawn_local(async move {
-            let added = read_text(&file).await.map(|text| {
-                let text = format!("{}\n{text}", area.value().trim_end_matches('\n'));
-                area.set_value(text.trim_start_matches('\n'));
-                session::set(PASTED, Some(&area.value()));
-            });
-            error.set(
-                added
-                    .err()
-                    .map(|cause| format!("{} was not opened: {cause}.", file.name())),
-            );
+            let cause = read_text(&file).await.map(|rows| add_rows(&rows)).err();
+            error.set(cause.map(|cause| format!("{} was not opened: {cause}.", file.name())));
         });
     })
 }

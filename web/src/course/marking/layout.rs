@@ -5,7 +5,7 @@ use std::rc::Rc;
 use serde::{Deserialize, Serialize};
 use yew::prelude::*;
 
-use super::roster::{Signature, Student, own_text};
+use super::roster::{Student, own_text};
 use super::{Update, cell, pasted_columns};
 use crate::ui::widgets::{Select, Table};
 use crate::wire::marking::Mark;
@@ -27,8 +27,8 @@ impl Layout {
             .has_header
             .or((!may_have_header(rows)).then_some(false));
         let is_signed = |column, row: &Rc<Mark>| {
-            let student = Student::new([own_text(row, column)]);
-            student.is_some_and(|it| it.fit(&Signature::new(&row.name)) > 0)
+            let both = Student::new([own_text(row, column)]).zip(Student::new([&*row.name]));
+            both.is_some_and(|(student, signer)| student.fit(&signer) > 0)
         };
         let evident = match pasted_columns(&rows[usize::from(has_header == Some(true))..])[..] {
             [] => Some(Vec::new()),

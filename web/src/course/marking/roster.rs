@@ -18,21 +18,6 @@ pub(super) struct Student {
     cells: Vec<String>,
 }
 
-/// The name in a link.
-pub(super) struct Signature {
-    text: String,
-    words: Words,
-}
-
-impl Signature {
-    pub(super) fn new(name: &str) -> Self {
-        Self {
-            text: name.to_lowercase(),
-            words: words(name),
-        }
-    }
-}
-
 impl Student {
     /// Returns `None` if all cells are empty.
     pub(super) fn new<'a>(cells: impl IntoIterator<Item = &'a str>) -> Option<Self> {
@@ -52,13 +37,13 @@ impl Student {
         self.cells == other.cells
     }
 
-    /// Returns 0 if `signature` is not the student's, and otherwise more the better it fits. Either
-    /// may leave out words of the other, as in “Zoë” for “Li, Zoë”.
-    pub(super) fn fit(&self, signature: &Signature) -> u8 {
+    /// Returns 0 if `signer`, whom a link names, is someone else, and otherwise more the better the
+    /// names fit. Either may leave out words of the other, as in “Zoë” for “Li, Zoë”.
+    pub(super) fn fit(&self, signer: &Self) -> u8 {
         let is_within = |some: &Words, all| !some.is_empty() && some.is_subset(all);
-        u8::from(self.cells.contains(&signature.text))
-            + u8::from(is_within(&signature.words, &self.words))
-            + u8::from(is_within(&self.name, &signature.words))
+        u8::from(self.cells.contains(&signer.cells[0]))
+            + u8::from(is_within(&signer.words, &self.words))
+            + u8::from(is_within(&self.name, &signer.words))
     }
 }
 

@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use ringlab_core::internal::sorted::SortedMap;
 
-use super::roster::{Signature, Student, own_text};
+use super::roster::{Student, own_text};
 use crate::curriculum::attempt::Status;
 use crate::wire::marking::Mark;
 
@@ -107,8 +107,9 @@ impl Total {
 
 /// Returns the indices of the students whom `name` fits best. “Ann Lee” is not Ann if there is an Ann Lee.
 fn best_fits(class: &[Total], name: &str) -> Vec<usize> {
-    let signature = Signature::new(name);
-    let fits = Vec::from_iter(class.iter().map(|it| it.student.fit(&signature)));
+    let signer = Student::new([name]);
+    let fit = |total: &Total| signer.as_ref().map_or(0, |it| total.student.fit(it));
+    let fits = Vec::from_iter(class.iter().map(fit));
     let best = fits.iter().copied().max().filter(|&fit| fit > 0);
     (0..fits.len())
         .filter(|&index| Some(fits[index]) == best)
