@@ -78,6 +78,12 @@ for (const [start, fragment] of Object.entries(STARTS)) {
       await one.saved();
     });
     const done = [];
+    /** A page that is still working has a Cancel button and lacks others, so it would pick another control. */
+    const settled = async (one) => {
+      await one.saved();
+      await expect(one.page.locator('#app .progress-line:visible')).toHaveCount(0, { timeout: 120_000 });
+    };
+    await onBoth(settled);
     for (let step = 0; step < Number(process.env.RINGLAB_STEPS ?? 24); step += 1) {
       const [kind, picks] = [random(8), [random(1e6), random(1e6)]];
       const [name] = await onBoth(async ({ page }) => {
@@ -93,6 +99,7 @@ for (const [start, fragment] of Object.entries(STARTS)) {
         done.push('RELOAD');
         await plan.reload();
       }
+      await onBoth(settled);
       await expect(async () => {
         const [reloaded, untouched] = await onBoth(({ page }) => page.evaluate(screen));
         expect(reloaded, done.join(' > ')).toEqual(untouched);
