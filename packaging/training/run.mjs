@@ -84,7 +84,7 @@ for (const change of [
   ['--topology=docs/examples/nodes.csv', '--add=db-7 zone=c'],
   ['--topology=docs/examples/nutcracker.yml', '--remove=cache-2'],
   ['--topology=docs/examples/cluster-nodes.txt'],
-  ['--topology=docs/examples/ring.txt', '--replicas=east=3'],
+  ['--topology=docs/examples/ring.txt', '--replicas=east=3', '--key-type=text'],
   ['--partitions=12', '--partitioner=java', '--to-partitions=24'],
 ]) {
   execFileSync(binary, ['plan', '--keys=crates/ringlab-sim/data/npm-downloads-50k.csv', ...change], { stdio: 'pipe' });
