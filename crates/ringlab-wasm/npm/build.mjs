@@ -117,7 +117,7 @@ const PANICS = /^<?(core|alloc|std|__rustc)\b.*::(panic\w*|\w+_fail(ed)?(_rt|_in
 
 // A panic writes to a standard error that no browser has, and then traps. Here it traps at once, and
 // all that would compose what nobody can read goes.
-async function silence(from, to) {
+export async function silence(from, to) {
   const { default: binaryen } = await import('binaryen');
   binaryen.setDebugInfo(true);
   const module = binaryen.readBinary(readFileSync(from));
@@ -125,7 +125,7 @@ async function silence(from, to) {
   for (let at = 0; at < module.getNumFunctions(); at += 1) {
     const reference = module.getFunctionByIndex(at);
     const { name, results } = binaryen.getFunctionInfo(reference);
-    if (results !== binaryen.none || !PANICS.test(name.replace(/\[[0-9a-f]{16}\]/g, ''))) continue;
+    if (results !== binaryen.Type.none || !PANICS.test(name.replace(/\[[0-9a-f]{16}\]/g, ''))) continue;
     binaryen.Function(reference).body = module.unreachable();
     silenced += 1;
   }

@@ -6,9 +6,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { format } from 'node:util';
 
+import binaryen from 'binaryen';
 import { build } from 'esbuild';
 
-import { sizes } from '../build.mjs';
+import { silence, sizes } from '../build.mjs';
 import { root, staged, testProfile } from '../paths.mjs';
 import { onPage, told } from './browser.mjs';
 import { examples } from './examples.mjs';
@@ -27,13 +28,25 @@ import { testingWithLibraries } from './testing-libraries.mjs';
 import { nightly } from './tier.mjs';
 import { tutorial } from './tutorial.mjs';
 import { askWorker } from './workerd.mjs';
-import { home, otherRuntimes, packed, run, tool } from './workspace.mjs';
+import { home, otherRuntimes, packed, run, temporaryFolder, tool } from './workspace.mjs';
 
 const { tarball, project, install } = await packed();
 
 if (!testProfile) {
   for (const { file, packed: bytes } of sizes(join(staged, 'dist'))) console.log(`${file}: ${bytes} bytes as gzip`);
 }
+// Only the optimized build uses Binaryen, so no other test in CI would notice a change to its API.
+check('the optimized build replaces the body of a panic with a trap', async () => {
+  const file = join(temporaryFolder(), 'panic.wasm');
+  binaryen.setDebugInfo(true);
+  writeFileSync(
+    file,
+    binaryen.parseText('(module (func $core::panicking::panic (export "panic") (nop)))').emitBinary(),
+  );
+  await silence(file, file);
+  const { instance } = await WebAssembly.instantiate(readFileSync(file));
+  assert.throws(instance.exports.panic, WebAssembly.RuntimeError);
+});
 check('publint finds nothing', async () => {
   const script = 'publint/src/cli.js';
   await tool(home, script, 'run', tarball, '--strict');
