@@ -64,7 +64,8 @@ pub(super) fn FileDrop() -> Html {
     }
 }
 
-/// Returns whether `text` has links to runs, and is not itself a saved run.
+/// Returns whether a dropped file looks like homework: its `text` contains a dashboard link, whose
+/// fragment starts with `#v`, and it is not a simulation saved as a `.ringlab` file.
 fn has_links(file: &File, text: &str) -> bool {
     text.contains("#v") && !file.name().ends_with(FILE_EXTENSION)
 }

@@ -26,9 +26,10 @@ use crate::ui::widgets::{Card, Notice, Table, Tone};
 use crate::views::plan::read_text;
 use crate::wire::marking::{LINKS_MAX, Mark, Marking as Reply, MarkingChannel};
 
-/// The id of the text area, and the part of the session with its text.
+/// The element id of the text area where the teacher pastes links, and the name under which its
+/// text is saved for a reload.
 const PASTED: &str = "homework";
-/// The part with the teacher's [`Layout`], while the text has marks. Those are computed again.
+/// The name under which the teacher's [`Layout`] is saved. If one is saved, a reload marks again.
 const MARKED: &str = "homework-layout";
 /// The columns that follow those of the pasted rows.
 const HEADINGS: [&str; 6] = [
@@ -175,7 +176,8 @@ pub(super) fn Marking() -> Html {
     }
 }
 
-/// Adds `rows` to the text to mark, and brings it into view. The Learn view must be open.
+/// Appends spreadsheet rows to the text area of *Mark homework*, and focuses that area.
+/// Does nothing if the Learn view, which contains it, has not been rendered.
 pub(crate) fn add_rows(rows: &str) {
     if let Some(area) = document().get_element_by_id(PASTED) {
         let area: HtmlTextAreaElement = area.unchecked_into();
@@ -186,7 +188,8 @@ pub(crate) fn add_rows(rows: &str) {
     }
 }
 
-/// Returns a handler that adds the rows of a dropped file to the text to mark.
+/// Returns a drop handler that appends the file's text to the text area of *Mark homework*, or
+/// sets `error` if the file cannot be read.
 fn take_file(error: UseStateSetter<Option<String>>) -> Callback<DragEvent> {
     Callback::from(move |event: DragEvent| {
         let Some(file) = first_file(&event) else {
